@@ -1,5 +1,5 @@
-"""Leader election in Raft without logs: who may become leader, and nothing else (Ongaro & Ousterhout, "In Search of an
-Understandable Consensus Algorithm", 2014, section 5.2).
+"""Raft leader election without logs (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014,
+section 5.2).
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from quorate_invariants.raft_witnesses import majority_suffices
 class RaftElection(Model):
     """Servers elect a leader for each term.
 
-    The network keeps every message that was ever sent: each may arrive late, again, or never.
+    The network keeps every message ever sent, so a message may be delayed, duplicated or lost.
     """
 
     idea = "Raft"
@@ -41,7 +41,7 @@ class RaftElection(Model):
     majority = servers // 2 + 1
 
     class Role(Enum):
-        """What a server is in its term (section 5.1, figure 4)."""
+        """A server's role in its current term (section 5.1, figure 4)."""
 
         FOLLOWER = "follower"
         CANDIDATE = "candidate"
@@ -64,7 +64,7 @@ class RaftElection(Model):
 
     @action(i=Server)
     def time_out(self, i):
-        """A server that is not leader hears from none in time, stands for election and votes for itself (5.2)."""
+        """A follower or candidate times out, starts an election and votes for itself (5.2)."""
         require(self.role[i] != self.Role.LEADER)
         within(self.term[i] < self.max_term)
         self.term[i] += 1
@@ -76,7 +76,7 @@ class RaftElection(Model):
 
     @receive(RequestVote, i=Server)
     def on_request_vote(self, m, i):
-        """A server votes for the first who asks in a term (5.2)."""
+        """A server votes for the first candidate that requests its vote in a term (5.2)."""
         require(i != m.src)
         self.observe_term(i, m.term)
         if m.term == self.term[i] and self.may_vote(i, m.src):
@@ -84,12 +84,12 @@ class RaftElection(Model):
             self.network.send(self.Vote(src=i, dst=m.src, term=m.term))
 
     def may_vote(self, i, candidate):
-        """Whether a server has not voted for another in its term (5.2)."""
+        """Return whether server i has not voted for another candidate in its term (5.2)."""
         return self.voted_for[i] in (None, candidate)
 
     @receive(Vote)
     def on_vote(self, m):
-        """A candidate counts a vote of its term (5.2)."""
+        """A candidate counts a vote from its current term (5.2)."""
         require(self.role[m.dst] == self.Role.CANDIDATE and m.term == self.term[m.dst])
         self.votes[m.dst].add(m.src)
 
@@ -100,7 +100,7 @@ class RaftElection(Model):
         self.role[i] = self.Role.LEADER
 
     def observe_term(self, i, term):
-        """A server that hears of a newer term joins it as a follower (5.1)."""
+        """Adopt a higher term and become a follower (5.1)."""
         if term > self.term[i]:
             self.term[i] = term
             self.role[i] = self.Role.FOLLOWER
@@ -109,23 +109,23 @@ class RaftElection(Model):
 
 
 class ForgetfulVoter(RaftElection):
-    """A server remembers its vote for itself only, and votes for everyone else who asks in its term.
+    """A server that has not voted for itself grants its vote to every candidate of its term.
 
-    Of two servers that both stand, each keeps its own vote, and neither has a majority.
+    With two servers, both candidates vote for themselves and neither gets a majority.
     """
 
-    # the others are violated as soon as the server votes again
+    # The other properties would fail first, at the second vote
     properties = [election_safety, leader_elected]
 
     expected = violates(election_safety, found_at={"servers": 3, "max_term": 1}, hidden_at={"servers": 2})
 
     def may_vote(self, i, candidate):
-        """A server votes without looking at its earlier vote for another (against 5.2)."""
+        """Ignore an earlier vote for another candidate (violates 5.2)."""
         return self.voted_for[i] != i or candidate == i
 
 
 class CountsOnALeader(RaftElection):
-    """Someone counts on a leader in every term. But votes may be split, and then a term ends without one."""
+    """The design assumes that every term has a leader, but a split vote ends a term without one."""
 
     properties = [each_term_has_a_leader]
     expected = violates(each_term_has_a_leader, found_at={"servers": 2, "max_term": 1}, hidden_at={"servers": 1})

@@ -1,8 +1,8 @@
 """Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, section 5, cited by section).
 
-Action for action the TLA+ specification in Ongaro's dissertation ("Consensus: Bridging Theory and Practice", 2014,
-appendix B), to be laid beside it: without its history variables, restarts, and messages duplicated or dropped, and with
-the bounds as a constraint, so that the counts of states, distinct and generated, are TLC's.
+An action-by-action translation of the TLA+ specification in Ongaro's dissertation ("Consensus: Bridging Theory and
+Practice", 2014, appendix B), without its history variables, restarts, and message duplication and loss. The bounds are
+a state constraint, so the counts of distinct and generated states match TLC's.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ from quorate_invariants.raft_lemmas import (
 )
 from quorate_invariants.raft_witnesses import committed_by_majority, majority_suffices
 
-# what the paper promises, and what comes of it; the others are the rules that servers follow
+# The paper's guarantees and their consequences; the other properties describe rules that servers follow
 PROMISES = [
     election_safety,
     leader_append_only,
@@ -62,11 +62,11 @@ PROMISES = [
 
 
 class RaftTla(Model):
-    """Servers elect a leader, who replicates a log of client requests to them.
+    """Servers elect a leader, which replicates a log of client requests to them.
 
-    Steps are small: a server votes for itself by a message to itself, takes over a newer term and handles the message
-    that told it in two steps, and repairs its log entry by entry. Messages are delayed, and overtake each other where
-    `max_messages` lets several be on their way at once: with one, the default, they do not.
+    Steps are fine-grained: a server votes for itself by sending itself a message, adopts a higher term and handles the
+    message that carried it in separate steps, and repairs its log one entry at a time. Messages are delayed, and are
+    reordered only if `max_messages` exceeds its default of 1.
 
     The default has 341,387 states, found in 0.2 s after compiling. Larger bounds take longer: max_log=0 with
     max_messages=2 has 1.1 M states (0.4 s), max_term=3 with values=2 has 12.7 M (7 s), max_term=4 has 101 M (a minute
@@ -84,7 +84,7 @@ class RaftTla(Model):
     majority = servers // 2 + 1
 
     class Role(Enum):
-        """What a server is in its term (section 5.1, figure 4)."""
+        """A server's role in its current term (section 5.1, figure 4)."""
 
         FOLLOWER = "follower"
         CANDIDATE = "candidate"
@@ -92,8 +92,8 @@ class RaftTla(Model):
 
     Server = Node(servers)
     Value = Node(values)
-    # One step leads beyond a bound before the constraint drops its state: the types have room for it. Terms and indices
-    # count from 1; as a term, 0 is that of the last entry of an empty log, and index 0 stands before the first entry
+    # A step can exceed a bound by one before the constraint discards its state, so the types leave room. Terms and
+    # indices start at 1; term 0 is the last term of an empty log, and index 0 precedes the first entry
     Term = Int(0, max_term + 1)
     Index = Int(0, max_log + 1)
     Entry = Record(term=Term, value=Value)
@@ -112,10 +112,10 @@ class RaftTla(Model):
     # Volatile
     role = Map(Server, Role, init=Role.FOLLOWER)
     commit_index = Map(Server, Index, init=0)
-    # Of candidates: who has answered in this term, and who has voted for it
+    # On candidates: the servers that responded in this term, and those that granted their vote
     responded = Map(Server, Set(Server), init=set())
     votes = Map(Server, Set(Server), init=set())
-    # Of leaders: for each server the next entry to send to it, and the last known to be replicated on it
+    # On leaders, for each server: the next index to send, and the highest index known to be replicated
     next_index = Map(Server, Map(Server, Int(1, max_log + 2)), init=1)
     match_index = Map(Server, Map(Server, Index), init=0)
 
@@ -133,7 +133,7 @@ class RaftTla(Model):
 
     @constraint
     def bounds(self):
-        """Terms, logs and messages keep to their bounds, and no two messages on their way are the same (CONSTRAINT)."""
+        """Terms, logs and messages stay within their bounds, and no two messages in flight are equal (CONSTRAINT)."""
         return (
             all(self.term[i] <= self.max_term and len(self.log[i]) <= self.max_log for i in self.Server)
             and len(self.network) <= self.max_messages
@@ -147,7 +147,7 @@ class RaftTla(Model):
 
     @action(i=Server)
     def time_out(self, i):
-        """A server that is not leader hears from none in time and stands for election (5.2; Timeout)."""
+        """A follower or candidate times out and starts an election (5.2; Timeout)."""
         require(self.role[i] != self.Role.LEADER)
         self.term[i] += 1
         self.role[i] = self.Role.CANDIDATE
@@ -157,7 +157,7 @@ class RaftTla(Model):
 
     @action(i=Server, j=Server)
     def request_vote(self, i, j):
-        """A candidate asks a server that has not answered yet, itself too, for its vote (5.2; RequestVote)."""
+        """A candidate requests a vote from a server, possibly itself, that has not responded yet (5.2; RequestVote)."""
         require(self.role[i] == self.Role.CANDIDATE and j not in self.responded[i])
         last_index = len(self.log[i])
         self.network.send(
@@ -166,8 +166,7 @@ class RaftTla(Model):
 
     @receive(RequestVote)
     def on_request_vote(self, m):
-        """A server votes for the first who asks in a term and whose log is no less up to date (5.2, 5.4.1;
-        HandleRequestVoteRequest)."""
+        """A server votes for the first candidate with an up-to-date log (5.2, 5.4.1; HandleRequestVoteRequest)."""
         i = m.dst
         if m.term > self.term[i]:
             self.update_term(m)
@@ -178,14 +177,13 @@ class RaftTla(Model):
             self.network.send(self.Vote(src=i, dst=m.src, term=self.term[i], granted=granted))
 
     def up_to_date(self, m):
-        """Whether the log of the candidate is at least as up to date as the voter's (5.4.1)."""
+        """Return whether the candidate's log is at least as up to date as the voter's (5.4.1)."""
         last_term = self.last_term(m.dst)
         return m.last_term > last_term or (m.last_term == last_term and m.last_index >= len(self.log[m.dst]))
 
     @receive(Vote)
     def on_vote(self, m):
-        """A server counts the answers to its candidacy; those of an earlier term are void (5.2;
-        HandleRequestVoteResponse, DropStaleResponse)."""
+        """A server records a vote response unless it is stale (5.2; HandleRequestVoteResponse, DropStaleResponse)."""
         i = m.dst
         if m.term > self.term[i]:
             self.update_term(m)
@@ -207,13 +205,13 @@ class RaftTla(Model):
 
     @action(i=Server, v=Value)
     def client_request(self, i, v):
-        """A client has the leader append a value to its log (5.3; ClientRequest)."""
+        """The leader appends a client's value to its log (5.3; ClientRequest)."""
         require(self.role[i] == self.Role.LEADER)
         self.log[i].append(self.Entry(term=self.term[i], value=v))
 
     @action(i=Server, j=Server)
     def append_entries(self, i, j):
-        """A leader sends a server its next entry, or none: a heartbeat (5.3; AppendEntries)."""
+        """A leader sends a server its next entry, or a heartbeat if none remains (5.3; AppendEntries)."""
         require(self.role[i] == self.Role.LEADER and i != j)
         prev = self.next_index[i][j] - 1
         entries = self.log[i][prev : prev + 1]
@@ -231,8 +229,7 @@ class RaftTla(Model):
 
     @receive(AppendEntries)
     def on_append_entries(self, m):
-        """A server checks that its log agrees up to the new entry, makes room for it, and takes it in (5.3;
-        HandleAppendEntriesRequest)."""
+        """A server runs the consistency check, deletes conflicts and appends (5.3; HandleAppendEntriesRequest)."""
         i = m.dst
         if m.term > self.term[i]:
             self.update_term(m)
@@ -242,12 +239,12 @@ class RaftTla(Model):
             self.role[i] = self.Role.FOLLOWER
             self.keep(m)
         else:
-            # no leader hears from another one of its term
+            # The receiver cannot be a leader, because a term has only one
             require(self.role[i] == self.Role.FOLLOWER)
             self.replicate(m)
 
     def replicate(self, m):
-        """One step of a follower towards the leader's log: refuse, be done, drop a conflict, or append (5.3)."""
+        """Take one follower step: reject, acknowledge, delete the last entry on a conflict, or append (5.3)."""
         log = self.log[m.dst]
         if m.prev_index > 0 and (m.prev_index > len(log) or log[m.prev_index - 1].term != m.prev_term):
             self.answer(m, False, 0)
@@ -262,13 +259,14 @@ class RaftTla(Model):
             self.keep(m)
 
     def answer(self, m, success, match):
-        """Answer an AppendEntries: up to which entry the log is now known to agree with the leader's (5.3)."""
+        """Respond to AppendEntries with the highest index known to match the leader's log (5.3)."""
         self.network.send(self.Appended(src=m.dst, dst=m.src, term=self.term[m.dst], success=success, match=match))
 
     @receive(Appended)
     def on_appended(self, m):
-        """A leader notes how far a server has come, or goes back an entry; answers of an old term are void (5.3;
-        HandleAppendEntriesResponse, DropStaleResponse)."""
+        """A leader advances matchIndex or decrements nextIndex, and drops stale responses (5.3;
+        HandleAppendEntriesResponse, DropStaleResponse).
+        """
         i = m.dst
         if m.term > self.term[i]:
             self.update_term(m)
@@ -280,43 +278,43 @@ class RaftTla(Model):
 
     @action(i=Server)
     def advance_commit_index(self, i):
-        """A leader commits what a majority has, if it ends in an entry of its own term (5.4.2; AdvanceCommitIndex)."""
+        """A leader commits the highest entry on a majority, if it is from its term (5.4.2; AdvanceCommitIndex)."""
         require(self.role[i] == self.Role.LEADER)
         agreed = max(n for n in range(len(self.log[i]) + 1) if self.replicated(i, n))
         if agreed > 0 and self.may_commit(i, agreed):
             self.commit_index[i] = agreed
 
     def replicated(self, i, n):
-        """Whether a majority, the leader among them, has the leader's entries up to index n (5.3)."""
+        """Return whether a majority, including the leader, stores the leader's entries up to index n (5.3)."""
         return sum(1 for j in self.Server if j == i or self.match_index[i][j] >= n) >= self.majority
 
     def may_commit(self, i, n):
-        """Whether the entry is of the leader's own term: only such are committed by counting (5.4.2)."""
+        """Return whether entry n is from the current term; only such entries commit by counting replicas (5.4.2)."""
         return self.log[i][n - 1].term == self.term[i]
 
     # -- terms and messages (section 5.1)
 
     def last_term(self, i):
-        """The term of the last entry of a server's log, 0 if it is empty."""
+        """Return the term of the last entry in server i's log, or 0 if the log is empty."""
         return self.log[i][-1].term if len(self.log[i]) > 0 else 0
 
     def update_term(self, m):
-        """A server hears of a newer term and joins it as a follower; it handles the message next (5.1; UpdateTerm)."""
+        """Adopt the message's higher term, step down, and keep the message for a later step (5.1; UpdateTerm)."""
         self.term[m.dst] = m.term
         self.role[m.dst] = self.Role.FOLLOWER
         self.voted_for[m.dst] = None
         self.keep(m)
 
     def keep(self, m):
-        """Leave a message that was received in the network, to be handled further."""
+        """Put a received message back into the network for a later step."""
         self.network.send(m)
 
 
 class VoteWithoutLog(RaftTla):
-    """A server votes for any candidate, whether or not it lacks entries that the voter has.
+    """A server grants its vote without checking that the candidate's log is up to date.
 
-    A leader can then be elected without an entry that was committed in the term before. Of two servers, the majority
-    is both, so that everyone has what is committed.
+    A leader can then be elected without an entry that was committed in the previous term. With two servers a majority
+    is both, so every server has every committed entry.
     """
 
     properties = PROMISES
@@ -326,14 +324,14 @@ class VoteWithoutLog(RaftTla):
     )
 
     def up_to_date(self, m):
-        """Every log is good enough (against 5.4.1)."""
+        """Treat every log as up to date (violates 5.4.1)."""
         return True
 
 
 class DoubleVote(RaftTla):
-    """A server forgets whom it voted for, and votes for everyone who asks in its term.
+    """A server does not record its vote, so it votes for every candidate of its term.
 
-    A single server has only one candidate to vote for.
+    With a single server there is only one candidate.
     """
 
     properties = PROMISES
@@ -341,7 +339,7 @@ class DoubleVote(RaftTla):
     expected = violates(election_safety, found_at={"servers": 2}, hidden_at={"servers": 1})
 
     def on_request_vote(self, m):
-        """A server answers without looking at its earlier vote (against 5.2)."""
+        """A server responds to a vote request without checking its earlier vote (violates 5.2)."""
         if m.term > self.term[m.dst]:
             self.update_term(m)
         else:

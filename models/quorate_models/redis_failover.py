@@ -1,4 +1,4 @@
-"""Failover of a primary in Redis Cluster: which replica takes over its slots, and how all others learn of it (Redis
+"""Failover in Redis Cluster: electing a replica to take over a primary's slots, and propagating the result (Redis
 Cluster Specification, "Configuration handling, propagation, and failovers").
 """
 
@@ -31,20 +31,20 @@ from quorate_invariants.redis_failover import (
 
 
 class RedisFailover(Model):
-    """A primary is cut off, one of its replicas is elected by the other primaries, and the old one comes back.
+    """A primary is partitioned, the other primaries elect one of its replicas, and the old primary rejoins.
 
-    All is about the slots of one primary: node n1 to begin with. The next nodes are its replicas, and the last ones are
-    the primaries of other slots, which vote. None of the shard itself votes: who could is cut off, or is a candidate.
-    The majority is one of all primaries, though, so that of three the other two must both vote.
+    The model covers the slots of one primary, initially n1. The next nodes are its replicas, and the remaining nodes
+    are the primaries of other slots, which vote. No node of the shard votes, because its primary is partitioned and the
+    others are candidates. A majority still counts all primaries, so with three, both others must vote.
 
-    The failure detector (`redis-failure-detector`) is left out: who is cut off is in FAIL state for all, and only
-    then. A candidate that has asked for votes may count them later, when that is no longer so. Requests and votes are
-    messages, which may arrive late, again, or never. A heartbeat is one step, with the UPDATE message that may answer
-    it: what it carries is ordered by its epochs, and a late one would be ignored. Rule 4 for votes, a matter of
-    time, is left out: it spares a second election, and safety does not depend on it.
+    The failure detector (`redis-failure-detector`) is omitted: all nodes see a node as FAIL exactly while it is
+    partitioned. A candidate may count its votes after the partition has healed. Requests and votes are messages that
+    may be delayed, duplicated or lost. A heartbeat and its UPDATE response are one step, because their contents are
+    ordered by epoch and a delayed one would be ignored. Voting rule 4, a timing rule, is omitted: it avoids a second
+    election, and safety does not depend on it.
 
-    The limits are parameters and no bounds of the search: elections are started until `max_epoch`, and then not. With
-    three replicas it has 329,705 states, and takes most of a minute.
+    The limits are model parameters, not search bounds: no election starts beyond `max_epoch`. With three replicas the
+    model has 329,705 states and takes almost a minute.
     """
 
     idea = "Redis Cluster"
@@ -65,12 +65,12 @@ class RedisFailover(Model):
 
     current_epoch = Map(N, Epoch, init=0, durable=True)
     last_vote_epoch = Map(N, Epoch, init=0, durable=True)
-    # who serves the slots as far as a node knows, and since which epoch
+    # Each node's view of the slots' owner and of the owner's config epoch
     owner = Map(N, N, init=..., durable=True)
     config_epoch = Map(N, Epoch, init=0, durable=True)
-    # the epoch in which a replica stands for election, 0 if it does not
+    # The epoch of a replica's current election, or 0 if it has none
     auth_epoch = Map(N, Epoch, init=0)
-    # not what a node knows, but what the network does to it
+    # State of the network, not of the node
     cut_off = Map(N, Bool(), init=False, durable=True)
     failed = Int(0, failures, init=0)
     network = Network(AuthRequest, AuthAck)
@@ -87,24 +87,24 @@ class RedisFailover(Model):
 
     @init(first=N)
     def configured(self, first):
-        """All know the first node as the owner of the slots."""
+        """Every node knows the first node as the owner of the slots."""
         require(first.index == 0)
         self.owner = {i: first for i in self.N}  # noqa: C420 (the language has no dict.fromkeys)
 
     def in_shard(self, i):
-        """Whether a node is the first primary or one of its replicas; the others are primaries that vote."""
+        """Return whether node i is the first primary or one of its replicas; the other nodes are voting primaries."""
         return i.index <= self.replicas
 
     @action(i=N)
     def fail(self, i):
-        """A node of the shard is cut off from all others, and they flag it FAIL ("Failure detection")."""
+        """A node of the shard is partitioned from all others, which flag it as FAIL ("Failure detection")."""
         require(self.in_shard(i) and not self.cut_off[i] and self.failed < self.failures)
         self.failed += 1
         self.cut_off[i] = True
 
     @action(fair="weak", fair_per=("i",), i=N)
     def rejoin(self, i):
-        """A node is reachable again, with the configuration it had ("How nodes rejoin the cluster")."""
+        """A node becomes reachable again, with its old configuration ("How nodes rejoin the cluster")."""
         require(self.cut_off[i])
         self.cut_off[i] = False
 
@@ -122,7 +122,7 @@ class RedisFailover(Model):
         )
 
     def last_election(self):
-        """The epoch of the last election that is looked at."""
+        """Return the highest epoch in which an election may start."""
         return self.max_epoch
 
     @receive(AuthRequest, fair="weak", fair_per=("m", "v"), v=N)
@@ -135,7 +135,7 @@ class RedisFailover(Model):
             self.network.send(self.AuthAck(src=v, dst=m.src, epoch=self.current_epoch[v]))
 
     def may_vote(self, m, v):
-        """Whether a primary votes for a replica ("Masters reply to replica vote request", rules 1, 2, 3 and 7)."""
+        """Return whether primary v grants the vote ("Masters reply to replica vote request", rules 1, 2, 3 and 7)."""
         return (
             m.epoch > self.last_vote_epoch[v]
             and m.epoch >= self.current_epoch[v]
@@ -144,7 +144,7 @@ class RedisFailover(Model):
         )
 
     def won(self, i, epoch):
-        """Whether a replica has stood for election in an epoch, and been sent the votes of a majority for it."""
+        """Return whether replica i requested votes in the epoch and a majority has sent them."""
         asked = any(m.src == i and m.epoch == epoch for m in self.network.of(self.AuthRequest))
         votes = sum(1 for v in self.N if self.AuthAck(src=v, dst=i, epoch=epoch) in self.network)
         return asked and votes >= self.majority
@@ -158,8 +158,7 @@ class RedisFailover(Model):
 
     @action(fair="weak", fair_per=("i", "j"), i=N, j=N)
     def heartbeat(self, i, j):
-        """Node i sends a ping or pong to node j, who learns from it, or answers with an UPDATE ("Hash slots
-        configuration propagation")."""
+        """Node j learns from i's ping or pong, or replies with an UPDATE ("Hash slots configuration propagation")."""
         require(i != j and not self.cut_off[i] and not self.cut_off[j])
         self.observe_epoch(j, self.current_epoch[i])
         if self.owner[i] == i:
@@ -169,29 +168,30 @@ class RedisFailover(Model):
             self.learn(i, self.owner[j], self.config_epoch[j])
 
     def observe_epoch(self, i, epoch):
-        """A node takes over a greater current epoch ("Cluster current epoch")."""
+        """Adopt a greater current epoch ("Cluster current epoch")."""
         self.current_epoch[i] = max(self.current_epoch[i], epoch)
 
     def learn(self, i, owner, config_epoch):
-        """A greater config epoch wins: the node takes over the owner, and if it is of the shard, becomes its replica
-        ("Hash slots configuration propagation", rule 2)."""
+        """Adopt the owner if its config epoch is greater; a node of the shard becomes the owner's replica ("Hash slots
+        configuration propagation", rule 2).
+        """
         if config_epoch > self.config_epoch[i]:
             self.owner[i] = owner
             self.config_epoch[i] = config_epoch
             self.auth_epoch[i] = 0
 
     def claim(self, i, epoch):
-        """A replica becomes the primary that serves the slots."""
+        """Make replica i the primary that serves the slots."""
         self.owner[i] = i
         self.config_epoch[i] = epoch
         self.auth_epoch[i] = 0
 
 
 class ForgetfulVoter(RedisFailover):
-    """A primary that restarts has forgotten in which epoch it voted last, and may vote a second time.
+    """A primary loses its last vote epoch on restart, so it can vote twice in one epoch.
 
-    The vote counts only if it is on disk before it is sent. One restart is not enough: the majority is one of all
-    primaries, but the failed one does not vote, so that two majorities share two voters at least.
+    A vote must be persisted before it is sent. One restart is not enough: a majority counts all primaries, but the
+    failed primary does not vote, so any two majorities share at least two voters.
     """
 
     restarts = Param(2, minimum=0, maximum=4, doc="how often a voting primary restarts")
@@ -201,35 +201,35 @@ class ForgetfulVoter(RedisFailover):
 
     @action(v=RedisFailover.N)
     def restart_voter(self, v):
-        """A voting primary restarts, without what rule 1 has it store ("Masters reply to replica vote request")."""
+        """A voting primary restarts and loses its last vote epoch ("Masters reply to replica vote request", rule 1)."""
         require(not self.in_shard(v) and self.restarted < self.restarts)
         self.restarted += 1
         self.last_vote_epoch[v] = 0
 
 
 class AnswersOldRequests(RedisFailover):
-    """A primary answers a request of an epoch that is over, and its vote carries its own epoch, the present one.
+    """A primary grants a request from an old epoch and labels the vote with its own current epoch.
 
-    The candidate has meanwhile begun an election in that present epoch, and counts the vote there, where the
-    primary can still vote for another. It is the specification's own example of what rule 3 is for.
+    The candidate has since started an election in that epoch and counts the vote there, while the primary can still
+    vote for another replica. The specification uses this example to motivate rule 3.
     """
 
     expected = violates(one_winner_per_epoch, found_at={"max_epoch": 2}, hidden_at={"max_epoch": 1})
 
     def may_vote(self, m, v):
-        """A primary votes for older epochs than its own (against rule 3)."""
+        """Also grant requests from epochs older than the voter's (violates rule 3)."""
         return m.epoch > self.last_vote_epoch[v] and self.cut_off[m.primary] and m.config_epoch >= self.config_epoch[v]
 
 
 class CountsOldVotes(RedisFailover):
-    """A candidate that stands again counts the votes that arrive late, for its election before.
+    """A candidate counts delayed votes from its previous election toward the current one.
 
-    It wins an election without the votes for it, which another may have, and both claim the slots with the same epoch.
+    Another replica may hold the actual majority for this epoch, and both claim the slots with the same config epoch.
     """
 
     expected = violates(one_owner_per_config_epoch, found_at={"max_epoch": 2}, hidden_at={"max_epoch": 1})
 
     def promote(self, i):
-        """Any votes do (against "Replica election and promotion": a replica discards those of a lesser epoch)."""
+        """A replica claims the slots with votes from any epoch (violates "Replica election and promotion")."""
         require(not self.cut_off[i] and self.auth_epoch[i] > 0 and any(self.won(i, e) for e in self.Epoch))
         self.claim(i, self.auth_epoch[i])

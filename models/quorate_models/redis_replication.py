@@ -9,17 +9,17 @@ from quorate_models.redis_failover import RedisFailover
 
 
 class RedisReplication(RedisFailover):
-    """A client writes to the primary, which replicates to its replicas, one of which may take its place.
+    """A client writes to the primary, which replicates to its replicas; a replica may be promoted in a failover.
 
-    A write counts as acknowledged once `wait` replicas have it, as with the command WAIT, which the client sends after
-    it. If all replicas must have it, no failover loses it, and none is acknowledged while a replica is cut off. Redis
-    itself acknowledges without waiting, `wait` of 0: the variant `Asynchronous`. Less than all replicas are not enough
-    either: voters make no effort to select the best replica ("Masters reply to replica vote request", rule 5).
+    A write is acknowledged once `wait` replicas have it, as if the client sent WAIT after it. If all replicas must have
+    it, no failover loses it, but no write is acknowledged while a replica is partitioned. Redis itself does not wait
+    (`wait` = 0, the variant `Asynchronous`). Waiting for only some replicas is also unsafe, because voters make no
+    effort to select the best replica ("Masters reply to replica vote request", rule 5).
 
-    Data is the set of writes that a node has, and replication copies it: how, by the whole or by the latest commands,
-    is left out. So is the time-out after which a primary that is cut off refuses writes.
+    A node's data is a set of writes, and replication copies the set; full and partial resynchronization are not
+    distinguished. The timeout after which a partitioned primary refuses writes is omitted.
 
-    Two replicas that both must have two writes are 619,064 states.
+    Two replicas that must both have two writes give 619,064 states.
     """
 
     idea = "Redis Cluster"
@@ -43,31 +43,30 @@ class RedisReplication(RedisFailover):
         one_owner_in_the_end,
     ]
 
-    # WAIT 1 reaches one of them, and the other may take over
+    # WAIT 1 covers one replica, and the other may be promoted
     more_replicas = violates(acknowledged_write_kept, found_at={"replicas": 2})
 
     def serves(self, i):
-        """Whether a node claims the slots, and none does with a greater config epoch: the last failover wins."""
+        """Return whether node i claims the slots and no node has a greater config epoch (last failover wins)."""
         return self.owner[i] == i and not any(self.config_epoch[j] > self.config_epoch[i] for j in self.N)
 
     @action(i=RedisFailover.N, w=Write)
     def write(self, i, w):
-        """A client writes to a node that takes itself for the owner of the slots, cut off with it or not ("Write
-        safety")."""
+        """A client writes to a node that believes it owns the slots, even a partitioned one ("Write safety")."""
         require(self.owner[i] == i and w not in self.issued)
         self.issued.add(w)
         self.data[i].add(w)
 
     @action(fair="weak", fair_per=("i",), i=RedisFailover.N)
     def replicate(self, i):
-        """A replica takes over the data of its primary ("Write safety": asynchronous replication)."""
+        """A replica copies its primary's data ("Write safety": asynchronous replication)."""
         require(self.owner[i] != i and self.in_shard(i) and not self.cut_off[i])
         require(not self.cut_off[self.owner[i]] and self.owner[self.owner[i]] == self.owner[i])
         self.data[i] = self.data[self.owner[i]]
 
     @action(fair="weak", fair_per=("i", "w"), i=RedisFailover.N, w=Write)
     def acknowledge(self, i, w):
-        """The client learns that its write is done: enough replicas have told the primary that they have it (WAIT)."""
+        """The primary acknowledges a write to the client once enough replicas have it (WAIT)."""
         require(self.owner[i] == i and w in self.data[i])
         having = sum(1 for j in self.N if j != i and self.owner[j] == i and w in self.data[j])
         require(having >= self.wait)
@@ -75,10 +74,10 @@ class RedisReplication(RedisFailover):
 
 
 class Asynchronous(RedisReplication):
-    """A write is acknowledged as soon as the primary has it, as Redis does unless a client asks for more.
+    """A write is acknowledged as soon as the primary has it, which is the Redis default.
 
-    The primary is cut off before the write has reached a replica, and the replica is promoted without it. This is no
-    mistake of an implementation: "there is always a window of time when it is possible to lose writes".
+    The primary is partitioned before the write reaches a replica, and the replica is promoted without it. This is by
+    design: "there is always a window of time when it is possible to lose writes".
     """
 
     wait = Param(0, minimum=0, maximum=16, doc="replicas that must have a write before it counts as acknowledged")
@@ -91,10 +90,10 @@ class Asynchronous(RedisReplication):
 
 
 class RestartsEmpty(RedisReplication):
-    """A primary without persistence restarts at once, before anybody has missed it, and serves without its data.
+    """A primary without persistence restarts before its failure is detected and serves an empty data set.
 
-    Its replicas then copy what it has, nothing, so that waiting for them has not helped (Redis documentation,
-    "Replication", section "Safety of replication when master has persistence turned off").
+    Its replicas then copy the empty data set, so waiting for them did not help (Redis documentation, "Replication",
+    section "Safety of replication when master has persistence turned off").
     """
 
     restarts = Param(1, minimum=0, maximum=4, doc="how often a primary restarts with nothing")
@@ -104,7 +103,7 @@ class RestartsEmpty(RedisReplication):
 
     @action(i=RedisFailover.N)
     def restart_empty(self, i):
-        """A primary restarts, and has no data on disk."""
+        """A primary restarts and loses all its data."""
         require(self.owner[i] == i and self.restarted < self.restarts)
         self.restarted += 1
         self.data[i] = set()

@@ -1,5 +1,5 @@
-"""Config epochs that are made without agreement, and what resolves their collisions in Redis Cluster (Redis Cluster
-Specification, "configEpoch conflicts resolution algorithm").
+"""Resolving collisions between config epochs that Redis Cluster creates without agreement (Redis Cluster Specification,
+"configEpoch conflicts resolution algorithm").
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from quorate_models.redis_failover import RedisFailover
 
 
 class RedisTakeover(RedisFailover):
-    """The failover of Redis Cluster, where an administrator may also make a replica take over without an election.
+    """Redis Cluster failover in which an administrator may also promote a replica without an election.
 
-    CLUSTER FAILOVER TAKEOVER asks nobody, so that two nodes may end up with the same config epoch: two replicas that
-    are both told to, or one that is told while another is elected. Nothing of one of them then wins over the other. The
-    promise that is left is that it does not stay so.
+    CLUSTER FAILOVER TAKEOVER needs no votes, so two nodes can get the same config epoch: through two takeovers, or a
+    takeover concurrent with an election. Neither claim then wins. The remaining guarantee is that the collision is
+    eventually resolved.
     """
 
     idea = "Redis Cluster"
@@ -42,36 +42,36 @@ class RedisTakeover(RedisFailover):
     ]
 
     def last_election(self):
-        """Elections end before the epochs do, which takeovers and collisions need too."""
+        """Stop elections early enough to leave epochs for takeovers and collisions."""
         return self.elections
 
     @action(i=RedisFailover.N)
     def take_over(self, i):
-        """An administrator has a replica claim the slots, with an epoch that nobody has agreed to (CLUSTER FAILOVER
-        with TAKEOVER; "configEpoch conflicts resolution algorithm", event 1)."""
+        """An administrator makes a replica claim the slots with a new epoch and no election (CLUSTER FAILOVER with
+        TAKEOVER; "configEpoch conflicts resolution algorithm", event 1).
+        """
         require(self.in_shard(i) and self.owner[i] != i and self.ordered < self.takeovers)
         self.ordered += 1
         self.current_epoch[i] += 1
         self.claim(i, self.current_epoch[i])
 
     def heartbeat(self, i, j):
-        """As in the failover; besides, a primary that hears from another with its own config epoch may resolve that
-        ("configEpoch conflicts resolution algorithm")."""
+        """Node i pings node j, which may resolve an epoch collision ("configEpoch conflicts resolution algorithm")."""
         super().heartbeat(i, j)
         if self.owner[i] == i and self.owner[j] == j and self.config_epoch[i] == self.config_epoch[j] and j < i:
             self.resolve_collision(j)
 
     def resolve_collision(self, j):
-        """The one with the smaller ID moves on to a new epoch."""
+        """Move node j, which has the smaller ID, to a new config epoch."""
         self.current_epoch[j] += 1
         self.config_epoch[j] = self.current_epoch[j]
 
 
 class CollisionUnresolved(RedisTakeover):
-    """Two primaries with the same config epoch both keep it.
+    """Two primaries with the same config epoch never resolve the collision.
 
-    Rule 2 for hash slots prefers neither, so that each of them keeps the slots, and the other nodes believe the one
-    they heard of first, for ever.
+    Rule 2 for hash slots prefers neither, so both keep the slots, and every other node permanently believes the first
+    claim that it received.
     """
 
     expected = violates(
@@ -81,4 +81,4 @@ class CollisionUnresolved(RedisTakeover):
     )
 
     def resolve_collision(self, j):
-        """Nothing is done (against "configEpoch conflicts resolution algorithm")."""
+        """Do nothing (violates "configEpoch conflicts resolution algorithm")."""

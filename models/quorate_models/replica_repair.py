@@ -11,19 +11,19 @@ from quorate_invariants.consistency import everybody_has_it, some_miss_it
 
 
 class ReplicaRepair(Model):
-    """A write reaches some replicas of a key and not the others, which are away for a while. Who tells them?
+    """A write misses replicas that are temporarily unavailable, and one of three mechanisms repairs them.
 
-    `read`: a client that reads two replicas and gets two versions writes back the newer one. `hint`: the replica that
-    took the write keeps a hint for each that missed it, and hands it over when the other is back. `background`:
-    replicas compare what they have from time to time, with Merkle trees.
+    `read` (read repair): a client that reads two different versions writes back the newer one. `hint` (hinted handoff):
+    the replica that accepted the write keeps a hint for each replica that missed it, and delivers it when that replica
+    returns. `background` (anti-entropy): replicas periodically compare their data using Merkle trees.
 
-    Each way repairs everything, as long as its own assumption is true. The variants drop it.
+    Each mechanism repairs every replica as long as its assumption holds. The variants remove the assumptions.
     """
 
     idea = "Consistency and availability"
 
     class Way(Enum):
-        """Who repairs a replica."""
+        """The repair mechanism."""
 
         READ = "read"
         HINT = "hint"
@@ -36,7 +36,7 @@ class ReplicaRepair(Model):
 
     written = Bool(init=False)
     new = Set(Replica, init=set())
-    # for whom each replica keeps a hint
+    # The replicas for which each replica holds a hint
     hints = Map(Replica, Set(Replica), init=set())
 
     properties = [everybody_has_it, some_miss_it]
@@ -52,41 +52,41 @@ class ReplicaRepair(Model):
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def read(self, r, s):
-        """A client reads replicas r and s, and repairs the one that is behind."""
+        """A client reads replicas r and s, and repairs the stale one."""
         require(self.way == self.Way.READ and self.is_read())
         require(r in self.new and s not in self.new)
         self.new.add(s)
 
     def is_read(self):
-        """Whether clients read this key."""
+        """Return whether clients read this key."""
         return True
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def hand_over(self, r, s):
-        """Replica s is back, and gets the write from r, which has a hint for it."""
+        """Replica s returns and receives the write from r, which holds a hint for it."""
         require(s in self.hints[r])
         self.hints[r].discard(s)
         self.new.add(s)
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def compare(self, r, s):
-        """Replicas r and s compare what they have."""
+        """Replicas r and s compare their data, and s receives the write."""
         require(self.way == self.Way.BACKGROUND and r in self.new and s not in self.new)
         self.new.add(s)
 
 
 class NobodyReads(ReplicaRepair):
-    """Read repair is relied on for a key that nobody reads. Old copies stay old."""
+    """The store relies on read repair for a key that is never read, so stale replicas stay stale."""
 
     expected = violates(everybody_has_it, found_at={"way": "read"}, hidden_at={"way": "background"})
 
     def is_read(self):
-        """Nobody reads this key."""
+        """Return False: no client reads this key."""
         return False
 
 
 class LosesHints(ReplicaRepair):
-    """Hints are relied on, and a replica loses some: it crashes, or the other was away for too long."""
+    """The store relies on hinted handoff, but hints are lost in a crash or expire during a long outage."""
 
     losses = Param(1, minimum=0, maximum=3, doc="how often a replica loses its hints")
     losses_left = Int(0, losses, init=losses)

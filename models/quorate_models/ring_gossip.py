@@ -1,5 +1,5 @@
-"""Anti-entropy around a ring (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987,
-section 1.3): after how many conversations, at the latest, has every node every update?
+"""Anti-entropy on a ring (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section
+1.3): the worst-case number of exchanges until every node has every update.
 """
 
 from __future__ import annotations
@@ -11,33 +11,33 @@ from quorate_invariants.dissemination import bound_is_tight, told_in_time
 
 
 class RingGossip(Model):
-    """Each node has an update of its own; in every round each calls the next node of the ring once.
+    """Each node starts with its own update and calls its successor on the ring once per round.
 
-    With n nodes, all updates are everywhere after so many conversations, and in some run only then:
+    With n nodes, the tight bounds on the number of exchanges are:
 
-    * nodes call in turn, 1 to n. Push: 2n - 2; the first n - 1 calls bring everything to node n, the next n - 1 take it
-      on. Push-pull: 2n - 3; node n - 1 has everything as soon as node n has. Pull: n(n - 2) + 2; an update goes against
-      the turn, one node a round, and that of node 1 goes to n in round 1 and comes to node 2 in round n - 1.
-    * in any order, another in each round. Push and pull: n(n - 1); an update gets on by at least one node a round, and
-      in some order by no more, with the last call of round n - 1 as the one that matters. Push-pull: n(n - 1)/2 for odd
-      n, as the update goes both ways round; for even n one less than n * n/2, as the node opposite hears it from either
+    * Calls in order, 1 to n. Push: 2n - 2; the first n - 1 calls bring all updates to node n, and the next n - 1 spread
+      them. Push-pull: 2n - 3; node n - 1 is complete as soon as node n is. Pull: n(n - 2) + 2; an update moves backward
+      one node per round, so node 1's update reaches node n in round 1 and node 2 in round n - 1.
+    * Calls in any order, chosen per round. Push and pull: n(n - 1); an update advances at least one node per round, and
+      in the worst case exactly one, finishing with the last call of round n - 1. Push-pull: n(n - 1)/2 for odd n,
+      because an update travels both ways; n * n/2 - 1 for even n, because the opposite node can receive it from either
       side.
 
-    The search proves the bound for each n: every run is within it, and with one conversation less (`fewer=1`) some is
-    not. Larger: nodes=8 with push has 1,097,149 states, and takes seconds.
+    The search verifies the bound for a given n: every execution meets it, and some execution misses it with one
+    exchange fewer (`fewer=1`). nodes=8 with push has 1,097,149 states and takes seconds.
     """
 
     idea = "Gossip and replication"
 
     class Mode(Enum):
-        """Which way updates travel between the node that calls and the one that is called (section 1.3)."""
+        """The direction in which updates travel between caller and callee (section 1.3)."""
 
         PUSH = "push"
         PULL = "pull"
         PUSH_PULL = "push-pull"
 
     class Order(Enum):
-        """In which order the nodes call in a round."""
+        """The order of the calls within a round."""
 
         IN_TURN = "in-turn"
         ANY = "any"
@@ -50,24 +50,24 @@ class RingGossip(Model):
     N = Node(nodes, symmetric=False)
 
     has = Map(N, Set(N), init=set())
-    # who has called in this round
+    # The nodes that have called in this round
     called = Set(N, init=set())
     conversations = Int(0, nodes * nodes, init=0)
 
     properties = [told_in_time, bound_is_tight]
 
-    # the bound cannot be lower
+    # The bound is tight
     one_call_less = violates(told_in_time, found_at={"fewer": 1})
 
     @init()
     def own_updates(self):
-        """Every node has made an update, and nobody else has heard of it."""
+        """Every node starts with only its own update."""
         for i in self.N:
             self.has[i].add(i)
 
     @action(i=N, j=N)
     def resolve_difference(self, i, j):
-        """Node i calls node j, the next of the ring, for the only time in this round (section 1.3)."""
+        """Node i calls its successor j, once per round, and they exchange updates (section 1.3)."""
         require(self.conversations < self.bound())
         require(j.index == (i.index + 1) % self.nodes and i not in self.called)
         require(self.order == self.Order.ANY or i.index == len(self.called))
@@ -83,7 +83,7 @@ class RingGossip(Model):
             self.called = set()
 
     def bound(self):
-        """After how many conversations all must have all updates."""
+        """Return the number of exchanges after which every node must have every update."""
         n = self.nodes
         if self.order == self.Order.IN_TURN:
             if self.mode == self.Mode.PULL:

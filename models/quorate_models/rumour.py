@@ -1,5 +1,5 @@
-"""Rumour mongering (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section
-1.4), and its backup by anti-entropy (section 1.5).
+"""Rumor mongering (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section 1.4),
+and anti-entropy as its backup (section 1.5).
 """
 
 from __future__ import annotations
@@ -19,43 +19,43 @@ from quorate_invariants.rumour import (
 
 
 class RumourMongering(Model):
-    """One node has news; those who find it hot ring up others with it until they lose interest.
+    """One node has an update; infective nodes spread it to random partners until they lose interest.
 
-    A node is susceptible (has not heard), infective (passes it on) or removed (knows it, and passes it on no more).
-    When it stops is a matter of two choices (section 1.4): it counts or tosses a coin, and it does so at every contact
-    (blind) or at those only with a node that knew already (feedback). A conversation is one step. The coin shows heads
-    with probability 1/k.
+    A node is susceptible (lacks the update), infective (spreads it) or removed (has it but no longer spreads it). Two
+    choices determine when it stops (section 1.4): counter or coin, and blind (every contact counts) or feedback (only
+    contacts with a node that already has the update count). An exchange is one step. The coin shows heads with
+    probability 1/k.
 
-    Partners are chosen at random, so that each pair that has something to do meets at last, and the coin shows heads at
-    last: the calls are weakly fair for each pair, and those that change nothing, as tails at a useless contact, do not
-    count. That all hear of it is not promised (`RumoursAlone`); with the backup of `BackedUpRumours` it is.
+    Partners and coins are random, so every pair that can make progress eventually does. The model expresses this as
+    weak fairness for each pair; calls that change nothing, such as tails on an unnecessary contact, do not count.
+    Reaching every node is not guaranteed (`RumoursAlone`) without the backup in `BackedUpRumours`.
 
-    Larger: nodes=8 with k=5 has 5,764,760 states and takes half a minute.
+    nodes=8 with k=5 has 5,764,760 states and takes half a minute.
     """
 
     idea = "Gossip and replication"
 
     class Direction(Enum):
-        """Who rings up whom: the one with the rumour, the one who wants to hear some, or either (section 1.4)."""
+        """The direction in which the rumor travels: from the caller, to the caller, or both (section 1.4)."""
 
         PUSH = "push"
         PULL = "pull"
         PUSH_PULL = "push-pull"
 
     class Stopping(Enum):
-        """How a node loses interest: after k contacts that count, or when a coin says so (section 1.4)."""
+        """The rule for losing interest: after k counted contacts, or on a coin toss (section 1.4)."""
 
         COUNTER = "counter"
         COIN = "coin"
 
     class Contacts(Enum):
-        """Which contacts count: all (blind), or those with a node that knew already (feedback; section 1.4)."""
+        """The contacts that count: all (blind), or those with a node that has the update (feedback; section 1.4)."""
 
         BLIND = "blind"
         FEEDBACK = "feedback"
 
     class State(Enum):
-        """What a node has to do with the rumour, in the words of epidemiology (section 1)."""
+        """A node's state, in the terms of epidemiology (section 1)."""
 
         SUSCEPTIBLE = "susceptible"
         INFECTIVE = "infective"
@@ -70,7 +70,7 @@ class RumourMongering(Model):
     N = Node(nodes)
 
     state = Map(N, State, init=State.SUSCEPTIBLE)
-    # the contacts that counted, of a node that is infective
+    # The number of counted contacts of an infective node
     counted = Map(N, Int(0, k), init=0)
 
     properties = [rumour_dies, nobody_forgets, implements_rumours, all_are_hot, left_out]
@@ -82,9 +82,9 @@ class RumourMongering(Model):
 
     @action(fair="weak", fair_per=("i", "j"), i=N, j=Random(N), heads=Random(Bool(), {True: 1 / k}))
     def ring_up(self, i, j, heads):
-        """Node i rings up node j, and the rumour goes from i (push), to i (pull), or either way (section 1.4).
+        """Node i calls node j, and the rumor travels from i (push), to i (pull), or both ways (section 1.4).
 
-        The coin is tossed at once, whether it is needed or not; who counts has no coin.
+        The coin is tossed up front, whether or not it is needed; with a counter it is fixed to heads.
         """
         require(i != j and (heads or self.stopping == self.Stopping.COIN))
         i_tells = self.direction != self.Direction.PULL and self.state[i] == self.State.INFECTIVE
@@ -98,7 +98,7 @@ class RumourMongering(Model):
             self.tell(j, i, i_knew, heads)
 
     def tell(self, i, j, knew, heads):
-        """Infective node i tells j, who finds it hot if it is new, and loses interest if that is due (section 1.4)."""
+        """Pass the rumor from i to j: infect j if it is susceptible, and apply i's stopping rule (section 1.4)."""
         if not knew:
             self.state[j] = self.State.INFECTIVE
         if knew or self.contacts == self.Contacts.BLIND:
@@ -109,17 +109,17 @@ class RumourMongering(Model):
                 self.counted[i] = 0
 
     def knows(self, i):
-        """Whether node i has the update."""
+        """Return whether node i has the update."""
         return self.state[i] != self.State.SUSCEPTIBLE
 
 
 class RumoursAlone(RumourMongering):
-    """Someone relies on rumours to reach every node; but all may lose interest while one has not heard.
+    """The design relies on rumors to reach every node, but all nodes can lose interest while one is still susceptible.
 
-    That is no mistake of programming, but what rumour mongering is: the paper calls those who are left out the residue
-    (section 1.4), and no k makes it nothing. The second of two nodes is always told. With the counter, feedback and
-    k = 1 someone among three is left out with probability 1/4, among four 11/27, among five 133/256, whoever rings up
-    when: each call of an infective node is in vain with the same probability.
+    This is inherent in rumor mongering: the paper calls the remaining nodes the residue (section 1.4), and no k
+    eliminates it. With two nodes the second is always reached. With counter, feedback and k = 1, some node is missed
+    with probability 1/4 for three nodes, 11/27 for four and 133/256 for five, regardless of the order of calls, because
+    every infective node's call is equally likely to be unnecessary.
     """
 
     properties = [*RumourMongering.properties, all_are_told]
@@ -127,9 +127,9 @@ class RumoursAlone(RumourMongering):
 
 
 class BackedUpRumours(RumourMongering):
-    """Rumours tell nearly everyone soon, and anti-entropy the rest later (section 1.5).
+    """Rumors reach most nodes quickly, and anti-entropy eventually reaches the rest (section 1.5).
 
-    Who learns by anti-entropy that the others know already does not find the news hot (the conservative choice).
+    A node that receives the update through anti-entropy does not become infective (the conservative choice).
     """
 
     idea = "Gossip and replication"
@@ -138,6 +138,6 @@ class BackedUpRumours(RumourMongering):
 
     @action(fair="weak", fair_per=("i", "j"), i=RumourMongering.N, j=RumourMongering.N)
     def anti_entropy(self, i, j):
-        """Nodes i and j compare what they have, and j, who has not heard, learns it from i (section 1.5)."""
+        """Nodes i and j compare their data, and j receives the missing update from i (section 1.5)."""
         require(self.knows(i) and not self.knows(j))
         self.state[j] = self.State.REMOVED

@@ -1,5 +1,5 @@
-"""Gossip in which one node lies (Malkhi, Mansour & Reiter, "Diffusion without False Rumors: On Propagating Updates in a
-Byzantine Environment", Theoretical Computer Science 299, 2003).
+"""Gossip with one Byzantine node (Malkhi, Mansour & Reiter, "Diffusion without False Rumors: On Propagating Updates in
+a Byzantine Environment", Theoretical Computer Science 299, 2003).
 """
 
 from __future__ import annotations
@@ -9,10 +9,10 @@ from quorate_invariants.dissemination import everybody_hears, nobody_is_deceived
 
 
 class SignedGossip(Model):
-    """Nodes tell each other of updates, and the newest one counts. One node lies, and nobody knows which.
+    """Nodes gossip updates and keep the newest. One unidentified node is Byzantine.
 
-    Each update is signed by the node that made it. So the liar can pass on what is true, or keep it to himself, but he
-    cannot make up a newer one. All honest nodes hear of the update in the end, because they also talk to each other.
+    Each update is signed by its origin, so the Byzantine node can forward or withhold it but cannot forge a newer one.
+    Every honest node eventually receives the update, because honest nodes also gossip with each other.
     """
 
     idea = "Gossip with a liar"
@@ -31,40 +31,40 @@ class SignedGossip(Model):
 
     @init(origin=N, liar=N)
     def roles(self, origin, liar):
-        """One node makes the update, another one lies."""
+        """One node is the origin of the update, and another is Byzantine."""
         require(origin != liar)
         self.origin = origin
         self.liar = liar
 
     @action(fair="weak")
     def publish(self):
-        """The origin makes and signs the update."""
+        """The origin creates and signs the update."""
         require(self.believes[self.origin] == 0)
         self.believes[self.origin] = 1
 
     @action(fair="weak", fair_per=("i", "j"), i=N, j=N)
     def tell(self, i, j):
-        """Honest node i tells honest node j, who takes what is newer."""
+        """Honest node i sends honest node j a newer update, which j adopts."""
         require(i != self.liar and j != self.liar and self.believes[i] > self.believes[j])
         self.believes[j] = self.believes[i]
 
     @action(j=N, update=Update)
     def lie(self, j, update):
-        """The liar tells node j whatever he can show."""
+        """The Byzantine node sends node j any update that passes verification."""
         require(j != self.liar and update > self.believes[j] and self.can_show(update))
         self.believes[j] = update
 
     def can_show(self, update):
-        """Whether the liar has an update with a valid signature: the true one, once it is published."""
+        """Return whether the Byzantine node has a valid signature for the update: only the real one, once published."""
         return update == 1 and self.believes[self.origin] == 1
 
 
 class Unsigned(SignedGossip):
-    """Updates are not signed. The liar makes one up, and honest nodes spread it until all believe it."""
+    """Updates are unsigned, so the Byzantine node forges one and honest nodes spread it to all."""
 
     properties = [truth_survives]
     expected = violates(truth_survives, found_at={"nodes": 4})
 
     def can_show(self, update):
-        """He can show anything."""
+        """Accept any update, because there is no signature to verify."""
         return True

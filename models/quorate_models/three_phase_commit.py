@@ -1,4 +1,4 @@
-"""Three-phase commit (Skeen, "Nonblocking Commit Protocols", SIGMOD 1981), and what a partition does to it."""
+"""Three-phase commit (Skeen, "Nonblocking Commit Protocols", SIGMOD 1981), and its failure under a partition."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from quorate_invariants.nonblocking_commit import (
 
 
 class ThreePhaseCommit(Model):
-    """A coordinator has resource managers commit together, and they finish without it if it crashes.
+    """A coordinator commits a transaction across resource managers, which finish without it if it crashes.
 
-    Between the votes and the commit there is a phase in which all learn that all have voted yes, with a state of its
-    own, the buffer state. No resource manager commits while another may still not know that, so that those who are left
-    can tell what to do. Their agreement, the termination protocol, is one step here: resource managers do not crash.
+    A precommit phase, the paper's buffer state, tells every resource manager that all voted yes. None commits until all
+    know this, so the survivors can always decide. Their termination protocol is one step here, and resource managers do
+    not crash.
 
-    Messages are left out: one tells another something in a step. A time-out means that the other is down, as the
-    protocol assumes: the network does not fail, and is never slow.
+    Messages are omitted: each communication is one step. As the protocol assumes, the network is reliable and
+    synchronous, so a timeout means that the peer is down.
     """
 
     idea = "Atomic commitment"
@@ -32,7 +32,7 @@ class ThreePhaseCommit(Model):
     crashes = Param(1, minimum=0, maximum=1, doc="whether the coordinator may crash")
 
     class RMState(Enum):
-        """How far a resource manager has come (states q, w, p, c and a of the paper)."""
+        """The state of a resource manager (q, w, p, c and a in the paper)."""
 
         WORKING = "working"
         WAITING = "waiting"
@@ -41,7 +41,7 @@ class ThreePhaseCommit(Model):
         ABORTED = "aborted"
 
     class Coordinator(Enum):
-        """How far the coordinator has come."""
+        """The state of the coordinator."""
 
         WAITING = "waiting"
         PRECOMMITTING = "precommitting"
@@ -66,22 +66,22 @@ class ThreePhaseCommit(Model):
     lemmas = [told_in_phases]
 
     def hears(self, rm):
-        """Whether the coordinator and a resource manager hear of each other; otherwise each times out."""
+        """Return whether the coordinator and the resource manager can communicate; otherwise both time out."""
         return not self.crashed
 
     def group(self, rm):
-        """The resource managers that one hears of, itself included."""
+        """Return the resource managers that `rm` can reach, including itself."""
         return set(self.RM)
 
     @action()
     def crash(self):
-        """The coordinator crashes for good."""
+        """The coordinator crashes permanently."""
         require(self.crashes > 0 and not self.crashed)
         self.crashed = True
 
     @action(fair="weak", fair_per=("rm",), rm=RM)
     def vote_yes(self, rm):
-        """A resource manager votes yes, and gives up its right to abort by itself (phase 1)."""
+        """A resource manager votes yes and gives up its right to abort unilaterally (phase 1)."""
         require(self.rm_state[rm] == self.RMState.WORKING)
         self.rm_state[rm] = self.RMState.WAITING
 
@@ -93,14 +93,14 @@ class ThreePhaseCommit(Model):
 
     @action(fair="weak")
     def decide_to_commit(self):
-        """The coordinator has heard a yes from all, and begins to tell them so (phase 2)."""
+        """The coordinator has received a yes from every resource manager and starts the precommit (phase 2)."""
         require(not self.crashed and self.coordinator == self.Coordinator.WAITING)
         require(all(self.hears(rm) and self.rm_state[rm] == self.RMState.WAITING for rm in self.RM))
         self.coordinator = self.Coordinator.PRECOMMITTING
 
     @action(fair="weak")
     def decide_to_abort(self):
-        """The coordinator has heard a no, or not heard from one in time (phase 1)."""
+        """The coordinator aborts after a no vote or a timeout (phase 1)."""
         require(not self.crashed and self.coordinator == self.Coordinator.WAITING)
         require(any(not self.hears(rm) or self.rm_state[rm] == self.RMState.ABORTED for rm in self.RM))
         self.coordinator = self.Coordinator.ABORTED
@@ -114,14 +114,14 @@ class ThreePhaseCommit(Model):
 
     @action(fair="weak")
     def commit(self):
-        """All have acknowledged, but for those that the coordinator takes to be down: it commits (phase 3)."""
+        """The coordinator commits once every resource manager has acknowledged or timed out (phase 3)."""
         require(not self.crashed and self.coordinator == self.Coordinator.PRECOMMITTING)
         require(all(not self.hears(rm) or self.rm_state[rm] == self.RMState.PRECOMMITTED for rm in self.RM))
         self.coordinator = self.Coordinator.COMMITTED
 
     @action(fair="weak", fair_per=("rm",), rm=RM)
     def tell_decision(self, rm):
-        """A resource manager is told to commit, or to abort (phase 3; phase 1)."""
+        """A resource manager receives the decision to commit or abort (phase 3; phase 1)."""
         require(self.hears(rm) and self.rm_state[rm] in (self.RMState.WAITING, self.RMState.PRECOMMITTED))
         require(self.coordinator in (self.Coordinator.COMMITTED, self.Coordinator.ABORTED))
         if self.coordinator == self.Coordinator.COMMITTED:
@@ -131,8 +131,7 @@ class ThreePhaseCommit(Model):
 
     @action(fair="weak", fair_per=("rm",), rm=RM)
     def terminate(self, rm):
-        """A resource manager does not hear from the coordinator, and asks those it reaches how far they are: they
-        commit if one knows that all have voted yes, and abort otherwise (termination protocol)."""
+        """After a timeout, reachable peers commit if any has precommitted, or else abort (termination protocol)."""
         require(not self.hears(rm) and self.rm_state[rm] in (self.RMState.WAITING, self.RMState.PRECOMMITTED))
         group = self.group(rm)
         if any(self.rm_state[r] in (self.RMState.PRECOMMITTED, self.RMState.COMMITTED) for r in group):
@@ -141,26 +140,26 @@ class ThreePhaseCommit(Model):
             self.conclude(group, self.RMState.ABORTED)
 
     def conclude(self, group, decision):
-        """All of a group decide the same."""
+        """Apply the decision to every member of the group."""
         for r in self.RM:
             if r in group:
                 self.rm_state[r] = decision
 
 
 class Partitioned(ThreePhaseCommit):
-    """The network may be parted, and each side takes the other to be down.
+    """The network partitions, and each side assumes that the other has crashed.
 
-    One side has heard that all voted yes, and commits; the other has not, and aborts. No protocol that does not block
-    survives that (Skeen & Stonebraker, "A Formal Model of Crash Recovery in a Distributed System", 1983).
+    One side has precommitted and commits; the other has not and aborts. No nonblocking protocol tolerates partitions
+    (Skeen & Stonebraker, "A Formal Model of Crash Recovery in a Distributed System", 1983).
     """
 
     partitions = Param(1, minimum=0, maximum=2, doc="how often the network is parted")
 
     splits = Int(0, partitions, init=0)
-    # those who hear neither from the coordinator nor from the others
+    # The resource managers that are partitioned from the coordinator and the rest
     parted = Set(ThreePhaseCommit.RM, init=set())
 
-    # the others suppose that the network never fails
+    # The other properties assume a reliable network
     properties = [consistent, all_committed, all_aborted, all_decided, decision_possible]
 
     expected = violates(
@@ -171,33 +170,33 @@ class Partitioned(ThreePhaseCommit):
 
     @action(side=Set(ThreePhaseCommit.RM))
     def part(self, side):
-        """Some resource managers are parted from the coordinator and the others."""
+        """Some resource managers are partitioned from the coordinator and the rest."""
         require(len(self.parted) == 0 and len(side) > 0 and self.splits < self.partitions)
         self.splits += 1
         self.parted = side
 
     @action(fair="weak")
     def heal(self):
-        """The network is whole again."""
+        """The partition heals."""
         require(len(self.parted) > 0)
         self.parted = set()
 
     def hears(self, rm):
-        """Nobody hears anything from the other side."""
+        """Return whether the coordinator is up and on the same side of the partition as `rm`."""
         return not self.crashed and rm not in self.parted
 
     def group(self, rm):
-        """Those on the same side."""
+        """Return the resource managers on the same side of the partition as `rm`."""
         return {r for r in self.RM if (r in self.parted) == (rm in self.parted)}
 
 
 class EachForItself(ThreePhaseCommit):
-    """Without a termination protocol: who does not hear from the coordinator decides by its own state.
+    """A resource manager that times out decides from its own state, without a termination protocol.
 
-    The coordinator crashes when it has told one of two that all have voted yes: that one commits, the other aborts.
+    The coordinator crashes after sending the precommit to one of two: that one commits, and the other aborts.
     """
 
-    # the others suppose that all conclude together
+    # The other properties assume that all resource managers terminate together
     properties = [consistent, all_committed, all_aborted, all_decided, decision_possible]
 
     expected = violates(
@@ -205,5 +204,5 @@ class EachForItself(ThreePhaseCommit):
     )
 
     def group(self, rm):
-        """Itself alone."""
+        """Return only `rm` itself."""
         return {rm}

@@ -1,5 +1,5 @@
 """Deletion in a replicated store (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987,
-section 2, "Deletion and death certificates"). What the paper calls a death certificate is a tombstone elsewhere.
+section 2, "Deletion and death certificates"). A death certificate is commonly called a tombstone.
 """
 
 from __future__ import annotations
@@ -13,22 +13,21 @@ from quorate_invariants.deletion import deleted_stays_deleted, deletion_spreads,
 class Deletion(Model):
     """An item is stored, spreads among the replicas, and is deleted at one of them.
 
-    It cannot just be taken away there: anti-entropy would take its absence for an update missed, and bring the item
-    back from a replica that has it. So it is replaced by a tombstone, which spreads as an update does and cancels the
-    item where it finds it (section 2). Tombstones would fill the store in time; here each
-    is kept until its replica knows that every one has had it, the first of the strategies of section 2 (its protocol is
-    Sarin & Lynch's): a tombstone carries the replicas that are known to have had it.
+    Simply removing the item fails: anti-entropy would treat its absence as a missed update and restore it. So a
+    tombstone replaces it, spreads like an update, and cancels every copy (section 2). To reclaim space, a replica drops
+    the tombstone once it knows that every replica has received it, the first strategy of section 2 (Sarin & Lynch's
+    protocol). For this, a tombstone carries the set of replicas known to have received it.
 
-    A replica that is away is one that meets nobody for a while; each two meet at last. A meeting is one step. There is
-    one item, which is stored once; whether it may be stored again later is a matter of timestamps (`last-writer-wins`).
+    An unavailable replica simply has no exchanges for a while; every pair eventually has one. An exchange is one step.
+    The single item is stored only once; storing it again requires timestamps (`last-writer-wins`).
 
-    Larger: replicas=5 has 212,925 states and takes seconds; 6 have more than fifty million.
+    replicas=5 has 212,925 states and takes seconds; replicas=6 has more than fifty million.
     """
 
     idea = "Gossip and replication"
 
     class Entry(Enum):
-        """What a replica has in the place of the item."""
+        """A replica's entry for the item."""
 
         ABSENT = "absent"
         ITEM = "item"
@@ -41,9 +40,9 @@ class Deletion(Model):
 
     stored = Bool(init=False)
     entry = Map(Replica, Entry, init=Entry.ABSENT)
-    # the replicas of which r knows that they have had the tombstone
+    # For each replica, the replicas that it knows to have received the tombstone
     had = Map(Replica, Set(Replica), init=set())
-    # who has ever had it; no replica knows that
+    # History variable: the replicas that have ever received the tombstone
     told = Set(Replica, init=set())
 
     properties = [deleted_stays_deleted, deletion_spreads, litter_goes, stored_everywhere]
@@ -57,13 +56,13 @@ class Deletion(Model):
 
     @action(r=Replica)
     def delete(self, r):
-        """The item is deleted at replica r, which puts a tombstone in its place (section 2)."""
+        """Replica r deletes the item by replacing it with a tombstone (section 2)."""
         require(self.entry[r] == self.Entry.ITEM)
         self.bury(r)
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def meet(self, r, s):
-        """Replicas r and s resolve their differences: a tombstone cancels the item, an item fills a gap (2)."""
+        """Replicas r and s run anti-entropy: a tombstone cancels the item, and a missing item is copied (section 2)."""
         require(r != s and self.entry[r] != self.Entry.ABSENT)
         if self.entry[r] == self.Entry.TOMBSTONE or self.entry[s] == self.Entry.TOMBSTONE:
             self.bury(r)
@@ -75,33 +74,33 @@ class Deletion(Model):
             self.entry[s] = self.Entry.ITEM
 
     def bury(self, r):
-        """Replica r has the tombstone, and knows that it has."""
+        """Store the tombstone at replica r and record that r has received it."""
         self.entry[r] = self.Entry.TOMBSTONE
         self.had[r].add(r)
         self.told.add(r)
 
     @action(r=Replica)
     def drop(self, r):
-        """Replica r drops the tombstone, which nobody needs any more (section 2)."""
+        """Replica r drops an expired tombstone (section 2)."""
         require(self.drops and self.entry[r] == self.Entry.TOMBSTONE and self.expired(r))
         self.entry[r] = self.Entry.ABSENT
         self.had[r] = set()
 
     def expired(self, r):
-        """Whether replica r knows that all have had the tombstone."""
+        """Return whether replica r knows that every replica has received the tombstone."""
         return self.had[r] == set(self.Replica)
 
 
 class ExpiresByTime(Deletion):
-    """A tombstone is dropped when it is old enough, whoever has heard of it.
+    """A tombstone is dropped after a fixed time, even if some replicas have not received it.
 
-    The simpler strategy of section 2, "a fixed period of time": a site that was away for longer than the threshold
-    brings the item back. Cassandra's `gc_grace_seconds` is such a threshold. Age is not modelled: a tombstone may be
-    old enough at any time.
+    This is the simpler strategy of section 2, "a fixed period of time": a site that was down for longer than the
+    threshold resurrects the item. Cassandra's `gc_grace_seconds` is such a threshold. Age is not modeled, so a
+    tombstone may expire at any time.
     """
 
     expected = violates(deleted_stays_deleted, found_at={"replicas": 2}, hidden_at={"replicas": 2, "drops": False})
 
     def expired(self, r):
-        """Any tombstone may be old enough (section 2, the fixed threshold)."""
+        """Let any tombstone expire (section 2, the fixed threshold)."""
         return True

@@ -1,6 +1,6 @@
 """Two-phase commit (Gray & Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006, section 3).
 
-Action for action Lamport's TLA+ module `TwoPhase` in the TLA+ Examples, so that the counts of states agree with TLC's.
+An action-by-action translation of Lamport's module `TwoPhase` in the TLA+ Examples, so state counts match TLC's.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ from quorate_invariants.commit_lemmas import (
 
 
 class TwoPhaseCommit(Model):
-    """A transaction manager has resource managers commit a transaction together, or abort it together.
+    """A transaction manager makes all resource managers commit a transaction, or all abort it.
 
-    As in the TLA+ module, a resource manager prepares of its own accord (no Prepare message), and one that aborts does
-    not tell the manager, whose own decision to abort stands for hearing of it (TwoPhase, opening comment).
+    As in the TLA+ module, a resource manager prepares spontaneously (no Prepare message) and sends no message when it
+    aborts; the transaction manager's spontaneous abort covers that case (TwoPhase, opening comment).
     """
 
     idea = "Atomic commitment"
@@ -36,7 +36,7 @@ class TwoPhaseCommit(Model):
     resource_managers = Param(3, minimum=1, maximum=64, doc="resource managers that take part")
 
     class RMState(Enum):
-        """How far a resource manager has come (TCommit, TCTypeOK)."""
+        """The state of a resource manager (TCommit, TCTypeOK)."""
 
         WORKING = "working"
         PREPARED = "prepared"
@@ -44,7 +44,7 @@ class TwoPhaseCommit(Model):
         ABORTED = "aborted"
 
     class TMState(Enum):
-        """What the transaction manager has decided (TwoPhase, TPTypeOK)."""
+        """The transaction manager's decision (TwoPhase, TPTypeOK)."""
 
         INIT = "init"
         COMMITTED = "committed"
@@ -85,7 +85,7 @@ class TwoPhaseCommit(Model):
         self.network.send(self.Commit())
 
     def may_commit(self):
-        """Whether the transaction manager knows every resource manager to be prepared (guard of TMCommit)."""
+        """Return whether the transaction manager knows that every resource manager is prepared (guard of TMCommit)."""
         return self.tm_prepared == set(self.RM)
 
     @action(fair="weak")
@@ -97,63 +97,63 @@ class TwoPhaseCommit(Model):
 
     @action(rm=RM)
     def rm_prepare(self, rm):
-        """A resource manager prepares, which gives up its right to abort by itself (RMPrepare)."""
+        """A resource manager prepares and gives up its right to abort unilaterally (RMPrepare)."""
         require(self.rm_state[rm] == self.RMState.WORKING)
         self.rm_state[rm] = self.RMState.PREPARED
         self.network.send(self.Prepared(rm=rm))
 
     @action(rm=RM)
     def rm_choose_to_abort(self, rm):
-        """A resource manager that is still working aborts by itself (RMChooseToAbort)."""
+        """A resource manager that is still working aborts unilaterally (RMChooseToAbort)."""
         require(self.rm_state[rm] == self.RMState.WORKING)
         self.rm_state[rm] = self.RMState.ABORTED
 
     @receive(Commit, fair="weak", fair_per=("rm",), rm=RM)
     def rm_receive_commit(self, m, rm):
-        """A resource manager is told to commit (RMRcvCommitMsg)."""
+        """A resource manager receives Commit and commits (RMRcvCommitMsg)."""
         self.rm_state[rm] = self.RMState.COMMITTED
 
     @receive(Abort, fair="weak", fair_per=("rm",), rm=RM)
     def rm_receive_abort(self, m, rm):
-        """A resource manager is told to abort (RMRcvAbortMsg)."""
+        """A resource manager receives Abort and aborts (RMRcvAbortMsg)."""
         self.rm_state[rm] = self.RMState.ABORTED
 
 
 class EagerCommit(TwoPhaseCommit):
     """The transaction manager commits as soon as one resource manager is prepared, without waiting for the others.
 
-    Another may still abort by itself. With a single resource manager there is no other.
+    Another resource manager may still abort unilaterally, so the bug needs at least two.
     """
 
-    # what comes of it; that a step is wrong is seen a little earlier
+    # Check the consequence; implements_commit would fail first
     properties = [consistent, all_committed, all_aborted]
     expected = violates(consistent, found_at={"resource_managers": 2}, hidden_at={"resource_managers": 1})
 
     def may_commit(self):
-        """Whether anyone at all is prepared; the protocol asks for everyone (Gray & Lamport, section 3.1)."""
+        """Return whether any resource manager is prepared; the protocol requires all (Gray & Lamport, section 3.1)."""
         return len(self.tm_prepared) > 0
 
 
 class AbortAfterPrepared(TwoPhaseCommit):
-    """A prepared resource manager loses patience and aborts by itself, as a time-out in a careless one would have it.
+    """A prepared resource manager times out and aborts unilaterally.
 
-    The transaction manager counts on its word, and may have had the others commit.
+    The transaction manager relies on its Prepared message and may already have told the others to commit.
     """
 
     properties = [consistent, all_committed, all_aborted]
     expected = violates(consistent, found_at={"resource_managers": 2}, hidden_at={"resource_managers": 1})
 
     def rm_choose_to_abort(self, rm):
-        """A resource manager aborts though it may have prepared (against Gray & Lamport, section 3.1)."""
+        """A resource manager aborts even if it has prepared (violates Gray & Lamport, section 3.1)."""
         require(self.rm_state[rm] in (self.RMState.WORKING, self.RMState.PREPARED))
         self.rm_state[rm] = self.RMState.ABORTED
 
 
 class ManagerCrashes(TwoPhaseCommit):
-    """The transaction manager may crash for good, and those who are prepared wait for it for ever.
+    """The transaction manager may crash permanently, which blocks the prepared resource managers.
 
-    They have given up their right to abort, and cannot know what was decided (Gray & Lamport, section 3.2: two-phase
-    commit blocks). Who works does not do so for ever: it prepares, if it does not abort.
+    They have given up their right to abort and cannot learn the decision (Gray & Lamport, section 3.2: two-phase commit
+    blocks). By fairness, a working resource manager eventually prepares or aborts.
     """
 
     crashes = Param(1, minimum=0, maximum=1, doc="whether the transaction manager may crash")
@@ -171,20 +171,20 @@ class ManagerCrashes(TwoPhaseCommit):
 
     @action(fair="weak", fair_per=("rm",), rm=TwoPhaseCommit.RM)
     def rm_prepare(self, rm):
-        """As in the protocol, and at last."""
+        """A resource manager prepares, under weak fairness."""
         super().rm_prepare(rm)
 
     def tm_receive_prepared(self, m):
-        """As in the protocol, while the manager is up."""
+        """The transaction manager, if it is up, notes that a resource manager is prepared."""
         require(not self.tm_crashed)
         super().tm_receive_prepared(m)
 
     def tm_commit(self):
-        """As in the protocol, while the manager is up."""
+        """The transaction manager, if it is up, commits."""
         require(not self.tm_crashed)
         super().tm_commit()
 
     def tm_abort(self):
-        """As in the protocol, while the manager is up."""
+        """The transaction manager, if it is up, aborts."""
         require(not self.tm_crashed)
         super().tm_abort()

@@ -1,7 +1,7 @@
-"""What Paxos refines: consensus at all, and voting without messages (Lamport's TLA+ modules `Consensus` and `Voting` in
-the TLA+ Examples, `PaxosHowToWinATuringAward`).
+"""The specifications that Paxos refines: consensus, and voting without messages (Lamport's TLA+ modules `Consensus` and
+`Voting` in the TLA+ Examples, `PaxosHowToWinATuringAward`).
 
-Action for action the TLA+ modules, so that the counts of states agree with TLC's.
+An action-by-action translation of the TLA+ modules, so state counts match TLC's.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from quorate_models.paxos import Paxos
 
 
 class Consensus(Model):
-    """A value is chosen, once: this is all that consensus is."""
+    """The specification of consensus: at most one value is ever chosen."""
 
     idea = "Paxos"
 
@@ -27,20 +27,20 @@ class Consensus(Model):
 
     @action(v=Value)
     def choose(self, v):
-        """Some value is chosen, if none is (Consensus, Next)."""
+        """A value is chosen, if none has been yet (Consensus, Next)."""
         require(len(self.chosen_values) == 0)
         self.chosen_values = {v}
 
     def chosen(self, v):
-        """Whether the value is chosen."""
+        """Return whether the value is chosen."""
         return v in self.chosen_values
 
 
 class Voting(Model):
-    """Acceptors vote in ballots, and see each other's votes and promises at once: Paxos without its messages.
+    """Paxos without messages: acceptors vote in ballots and see each other's votes and promises directly.
 
-    An acceptor votes for a value only if that is safe: if a quorum shows that no lower ballot has chosen, or still can
-    choose, another one. In `paxos` the proposer finds out so by asking; its votes are votes of this model.
+    An acceptor votes only for a safe value: a quorum must show that no lower ballot has chosen, or can still choose,
+    another value. In `paxos` the proposer establishes this with messages, and its votes map to votes of this model.
 
     `ballots=4` has 66,657 states; `ballots=6` takes minutes.
     """
@@ -66,16 +66,16 @@ class Voting(Model):
 
     @action(a=Acceptor, b=Ballot)
     def promise(self, a, b):
-        """An acceptor promises, of its own accord, not to vote below a ballot (IncreaseMaxBal)."""
+        """An acceptor spontaneously promises not to vote below a ballot (IncreaseMaxBal)."""
         require(b > self.promised[a])
         self.promised[a] = b
 
     @action(a=Acceptor, b=Ballot, v=Value, quorum=Quorum, c=Int(-1, ballots - 1), witness=Acceptor | None)
     def vote(self, a, b, v, quorum, c, witness):
-        """An acceptor votes in a ballot, once, for what others vote for there, if that is safe (VoteFor).
+        """An acceptor votes once in a ballot, for a safe value that agrees with the other votes in it (VoteFor).
 
-        What shows that it is: a quorum; the latest ballot c below b in which any of it has voted, or -1; and, if there
-        is one, an acceptor of the quorum that has voted for the value there.
+        The evidence of safety is a quorum, the highest ballot c below b in which a member voted (or -1), and, if there
+        is such a ballot, a member that voted for the value in it.
         """
         require(self.promised[a] <= b and not any(vote.bal == b for vote in self.votes[a]))
         require(all(vote.val == v for x in self.Acceptor if x != a for vote in self.votes[x] if vote.bal == b))
@@ -84,7 +84,7 @@ class Voting(Model):
         self.promised[a] = b
 
     def shows_safe(self, quorum, b, v, c, witness):
-        """Whether a quorum has promised b, one of it voted for the value in c, and none in between (ShowsSafeAt)."""
+        """Return whether the quorum has promised b, a member voted for v in c, and none voted between (ShowsSafeAt)."""
         return (
             all(self.promised[a] >= b for a in quorum)
             and (c == -1) == (witness is None)
@@ -93,39 +93,39 @@ class Voting(Model):
         )
 
     def chosen(self, v):
-        """Whether a quorum has voted for the value in one ballot (the definition of `chosen`)."""
+        """Return whether a quorum has voted for the value in some ballot (the definition of `chosen`)."""
         return any(self.chosen_in(b, v) for b in self.Ballot)
 
     def chosen_in(self, b, v):
-        """Whether a quorum has voted for the value in a ballot (ChosenAt)."""
+        """Return whether a quorum has voted for the value in ballot b (ChosenAt)."""
         return sum(1 for a in self.Acceptor if self.Vote(bal=b, val=v) in self.votes[a]) >= self.majority
 
 
 class VotingChooses(Voting):
-    """Voting chooses a value, once: each of its steps is one of `Consensus`, or none there.
+    """`Voting` refines `Consensus`: each of its steps is a `Consensus` step or a stuttering step.
 
-    That is a theorem of the module Voting: `Spec => C!Spec`.
+    This is a theorem of the module Voting: `Spec => C!Spec`.
     """
 
     properties = []
 
     def as_consensus(self):
-        """The values that are chosen."""
+        """Map the state to the set of chosen values."""
         return {"chosen_values": {v for v in self.Value if self.chosen(v)}}
 
     refines_consensus = refines(Consensus, as_consensus)
 
 
 class PaxosVotes(Paxos):
-    """The votes of Paxos are those of `Voting`, though its acceptors know of each other by messages only.
+    """Paxos refines `Voting`, although its acceptors communicate only through messages.
 
-    That is a theorem of the module Paxos: `Spec => V!Spec`.
+    This is a theorem of the module Paxos: `Spec => V!Spec`.
     """
 
     properties = []
 
     def as_voting(self):
-        """An acceptor's votes are those that it has told."""
+        """Map the state to `Voting`: an acceptor's votes are the Accepted messages that it has sent."""
         votes = {
             a: {self.Vote(bal=m.bal, val=m.val) for m in self.network.of(self.Accepted) if m.acc == a}
             for a in self.Acceptor

@@ -1,5 +1,5 @@
-"""Zab, the atomic broadcast of ZooKeeper (Junqueira, Reed, Serafini, "Zab: High-performance broadcast for
-primary-backup systems", DSN 2011). Steps have their numbers there, f. those of a follower, l. those of the leader.
+"""Zab, ZooKeeper's atomic broadcast (Junqueira, Reed, Serafini, "Zab: High-performance broadcast for primary-backup
+systems", DSN 2011). Step numbers are the paper's: f. for a follower, l. for the leader.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from quorate_invariants.zab import (
 
 
 class Zab(Model):
-    """A leader is elected, brings its followers up to its own history, and then broadcasts transactions.
+    """An elected leader synchronizes its followers with its history and then broadcasts transactions.
 
-    Discovery is one step: the elected leader is one of a quorum with the best history, as in ZooKeeper, so that it need
-    not fetch one. What a server says to another it says in a step. Anybody may lose its connections at any time, which
-    `look` stands for, and with a crash also what it was about to do. A transaction is the epoch in which it was
-    proposed; its place in the history is the counter of its zxid.
+    Discovery is one step: as in ZooKeeper, the leader has the latest history in its quorum, so it need not fetch one.
+    Each communication is one step. Any server may lose its connections at any time (`look`), and a crash also loses its
+    pending work. A transaction is represented by the epoch in which it was proposed; its position in the history is the
+    counter of its zxid.
 
-    Five servers and two epochs are 2,146,875 states, and take a minute.
+    Five servers and two epochs give 2,146,875 states and take a minute.
     """
 
     idea = "Zab"
@@ -36,7 +36,7 @@ class Zab(Model):
     majority = servers // 2 + 1
 
     class Role(Enum):
-        """What a server is doing."""
+        """A server's role."""
 
         LOOKING = "looking"
         FOLLOWING = "following"
@@ -49,12 +49,12 @@ class Zab(Model):
     role = Map(Server, Role, init=Role.LOOKING)
     leader = Map(Server, Server | None, init=None)
     established = Map(Server, Bool(), init=False)
-    # f.p, f.a and h_f of the paper: the last epoch that a server was asked to join, the one whose history it has, that
-    # history
+    # The paper's f.p, f.a and h_f: the last epoch that a server accepted, the epoch whose history it has adopted, and
+    # that history
     accepted_epoch = Map(Server, Epoch, init=0, durable=True)
     current_epoch = Map(Server, Epoch, init=0, durable=True)
     history = Map(Server, History, init=(), durable=True)
-    # no part of the protocol: the longest history that was committed, and in which epoch
+    # For the properties only: the longest committed history, and the epoch in which it was committed
     committed = Seq(Epoch, transactions, init=())
     committed_epoch = Var(Epoch, init=0)
 
@@ -67,28 +67,28 @@ class Zab(Model):
     ]
 
     def is_established(self, i):
-        """Whether a server leads, and a quorum has taken over its history."""
+        """Return whether server i is a leader whose history a quorum has adopted."""
         return self.role[i] == self.Role.LEADING and self.established[i]
 
     @action(i=Server)
     def look(self, i):
-        """A server loses its leader, or its quorum, and looks for a leader (a time-out ends any phase)."""
+        """A server loses its leader or its quorum and returns to leader election (a timeout ends any phase)."""
         require(self.role[i] != self.Role.LOOKING and self.may_look(i))
         self.forget_role(i)
 
     def may_look(self, i):
-        """Whether a server has nothing else to do first."""
+        """Return whether server i has no pending work to finish first."""
         return True
 
     def forget_role(self, i):
-        """A server starts from what it has on disk."""
+        """Reset server i's volatile state."""
         self.role[i] = self.Role.LOOKING
         self.leader[i] = None
         self.established[i] = False
 
     @action(i=Server, quorum=Set(Server))
     def discover(self, i, quorum):
-        """A quorum elects the one with the best history, and joins a new epoch with it (phase 1, Discovery)."""
+        """A quorum elects the member with the latest history and joins a new epoch (phase 1, Discovery)."""
         require(i in quorum and len(quorum) >= self.majority)
         require(all(self.role[j] == self.Role.LOOKING and not self.better(j, i) for j in quorum))
         epoch = max(self.accepted_epoch[j] for j in quorum) + 1
@@ -101,8 +101,7 @@ class Zab(Model):
         self.current_epoch[i] = epoch
 
     def better(self, j, i):
-        """Whether server j has a later history than server i: a greater current epoch, or a greater last zxid in the
-        same (phase 1, step l.1.2)."""
+        """Return whether j's history is later than i's, by current epoch and then last zxid (phase 1, step l.1.2)."""
         if self.current_epoch[j] != self.current_epoch[i]:
             return self.current_epoch[j] > self.current_epoch[i]
         if self.last_epoch(j) != self.last_epoch(i):
@@ -110,12 +109,12 @@ class Zab(Model):
         return len(self.history[j]) > len(self.history[i])
 
     def last_epoch(self, i):
-        """The epoch of the last transaction of a server, 0 if it has none."""
+        """Return the epoch of server i's last transaction, or 0 if it has none."""
         return self.history[i][-1] if len(self.history[i]) > 0 else 0
 
     @action(f=Server, i=Server)
     def join(self, f, i):
-        """A server that comes late joins the epoch of a leader (phase 3, step l.3.3)."""
+        """A late server joins a leader's epoch (phase 3, step l.3.3)."""
         require(self.role[f] == self.Role.LOOKING and self.role[i] == self.Role.LEADING)
         require(self.accepted_epoch[f] <= self.accepted_epoch[i])
         self.accepted_epoch[f] = self.accepted_epoch[i]
@@ -123,7 +122,7 @@ class Zab(Model):
         self.leader[f] = i
 
     def follows(self, f, i):
-        """Whether a server is connected with a leader, both being in the same epoch."""
+        """Return whether server f is connected to leader i and both are in the same epoch."""
         return (
             self.leader[f] == i
             and self.role[i] == self.Role.LEADING
@@ -132,22 +131,22 @@ class Zab(Model):
 
     @action(f=Server, i=Server)
     def synchronise(self, f, i):
-        """A follower takes over the history of its leader, and with it the epoch, in one (phase 2, step f.2.1)."""
+        """A follower atomically adopts its leader's history and epoch (phase 2, step f.2.1)."""
         require(self.follows(f, i) and self.current_epoch[f] < self.accepted_epoch[f])
         self.take_over(f, i)
 
     def take_over(self, f, i):
-        """What a follower writes to disk: both at once."""
+        """Write the leader's history and epoch to the follower's disk atomically."""
         self.history[f] = self.history[i]
         self.current_epoch[f] = self.accepted_epoch[f]
 
     def is_synchronised(self, f, i):
-        """Whether a server is the leader, or follows it and has its history."""
+        """Return whether server f is leader i, or follows i and has adopted its history."""
         return self.follows(f, i) and self.current_epoch[f] == self.accepted_epoch[f]
 
     @action(i=Server)
     def establish(self, i):
-        """A quorum has the leader's history: it is committed, and broadcast begins (phase 2, step l.2.2)."""
+        """The leader commits its history once a quorum has adopted it, and broadcast begins (phase 2, step l.2.2)."""
         require(self.role[i] == self.Role.LEADING and not self.established[i])
         require(sum(1 for f in self.Server if self.is_synchronised(f, i)) >= self.majority)
         self.established[i] = True
@@ -155,7 +154,7 @@ class Zab(Model):
 
     @action(i=Server)
     def propose(self, i):
-        """An established leader proposes a transaction, which it has itself (phase 3, step l.3.1)."""
+        """An established leader proposes a transaction and appends it to its own history (phase 3, step l.3.1)."""
         require(self.is_established(i) and len(self.history[i]) < self.transactions)
         self.history[i].append(self.accepted_epoch[i])
 
@@ -168,34 +167,34 @@ class Zab(Model):
 
     @action(i=Server)
     def commit(self, i):
-        """A quorum has all transactions of the leader: they are committed (phase 3, step l.3.2)."""
+        """The leader commits its transactions once a quorum has accepted all of them (phase 3, step l.3.2)."""
         require(self.is_established(i) and len(self.history[i]) > len(self.committed))
         having = sum(1 for f in self.Server if self.is_synchronised(f, i) and self.history[f] == self.history[i])
         require(having >= self.majority)
         self.commit_history(i)
 
     def commit_history(self, i):
-        """Note what has been committed, unless that much was before."""
+        """Record the leader's history as committed if it is longer than the recorded one."""
         if len(self.history[i]) > len(self.committed):
             self.committed = self.history[i]
             self.committed_epoch = self.accepted_epoch[i]
 
 
 class EpochBeforeHistory(Zab):
-    """A follower writes the new epoch to disk before the history that belongs to it, and may crash in between.
+    """A follower writes the new epoch to disk before that epoch's history, and may crash in between.
 
-    It then has an old history under a new epoch, and is elected over one who has the transaction, and throws it away
-    (ZOOKEEPER-4643; the paper has both written in one, phase 2, step f.2.1). One epoch has the transaction, the second
-    the crash, and the third the election.
+    With an old history under a new epoch, it is elected over a server that has a committed transaction, and discards
+    the transaction (ZOOKEEPER-4643; the paper writes both atomically, phase 2, step f.2.1). This takes three epochs:
+    one for the transaction, one for the crash, and one for the election.
     """
 
     crashes = Param(1, minimum=0, maximum=4, doc="how often a server crashes")
 
     crashed = Int(0, crashes, init=0)
-    # the history of its current epoch, until that is on the disk of a follower
+    # The history that a follower has received but not yet written to disk
     received = Map(Zab.Server, Zab.History | None, init=None)
 
-    # the others are violated as soon as the epoch is written
+    # The other properties would fail first, as soon as the epoch is written
     properties = [committed_transaction_kept, one_leader_per_epoch, committed_grows, committed_in_last_epoch]
 
     expected = violates(
@@ -205,28 +204,28 @@ class EpochBeforeHistory(Zab):
     )
 
     def take_over(self, f, i):
-        """The epoch is written first (against phase 2, step f.2.1)."""
+        """Write only the epoch, and leave the history pending (violates phase 2, step f.2.1)."""
         self.current_epoch[f] = self.accepted_epoch[f]
         self.received[f] = self.history[i]
 
     def is_synchronised(self, f, i):
-        """A follower acknowledges when all is on disk."""
+        """Also require that the history is on disk, since a follower acknowledges only then."""
         return super().is_synchronised(f, i) and self.received[f] is None
 
     def may_look(self, i):
-        """What is being written is finished first, unless the server crashes."""
+        """Require a pending write to finish first; only a crash interrupts it."""
         return self.received[i] is None
 
     @action(f=Zab.Server)
     def write_history(self, f):
-        """The history is on disk as well."""
+        """A follower writes the received history to disk."""
         require(self.received[f] is not None)
         self.history[f] = self.received[f]
         self.received[f] = None
 
     @action(i=Zab.Server)
     def crash(self, i):
-        """A server crashes and restarts, without the history that it was writing."""
+        """A server crashes and restarts, losing any history that it has not yet written."""
         require(self.role[i] != self.Role.LOOKING and self.crashed < self.crashes)
         self.crashed += 1
         self.received[i] = None

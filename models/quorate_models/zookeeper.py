@@ -16,13 +16,13 @@ from quorate_invariants.zookeeper import (
 
 
 class ZooKeeper(Model):
-    """Servers take writes through a leader and a majority. A client reads from the one server that it is connected to.
+    """Servers commit writes through a leader and a majority; a client reads from the one server it is connected to.
 
-    The server may lag behind, so a read may return an old value. If the client syncs first, it does not. Whatever it
-    reads, it never sees time go back, even when its server crashes and it connects to another one.
+    That server may lag, so a read can be stale unless the client syncs first. Reads are always monotonic, even when the
+    client's server crashes and the client connects to another.
 
-    A history is the number of writes in it: that all servers apply them in one order is shown by `zab`. A server that
-    crashes stays down.
+    A history is represented by its length; `zab` shows that all servers apply writes in the same order. A crashed
+    server stays down.
     """
 
     idea = "Registries"
@@ -41,31 +41,31 @@ class ZooKeeper(Model):
     applied = Map(Server, History, init=0)
     committed = Var(History, init=0)
 
-    # The client: its server, the newest write that it has seen, and what its last read returned, until the next step
+    # The client: its server, the newest write it has seen, and the result of its last read (kept for one step)
     connected = Option(Server, init=None)
     seen = Var(History, init=0)
     answer = Option(History, init=None)
     synced = Bool(init=False)
-    # what was committed when the client began to ask: when it synced, or else when it read
+    # The writes committed when the request began: at the sync, or otherwise at the read
     due = Var(History, init=0)
 
     properties = [never_back, on_a_majority, fresh_after_sync, leader_comes]
 
-    # those that are left are no majority
+    # The surviving servers are not a majority
     most_are_down = violates(leader_comes, found_at={"crashes": 2})
 
     @init()
     def all_up(self):
-        """All servers run."""
+        """All servers are up."""
         self.up = set(self.Server)
 
     def majority(self, group):
-        """Whether these are more than half of all servers."""
+        """Return whether the group contains more than half of all servers."""
         return 2 * len(group) > self.servers
 
     @action(fair="weak", s=Server)
     def elect(self, s):
-        """A majority elects a server that has as long a history as any of them (section 4.2)."""
+        """A majority elects a server whose history is at least as long as any of theirs (section 4.2)."""
         require(self.leader is None and s in self.up and self.majority(self.up))
         require(all(self.applied[other] <= self.applied[s] for other in self.up))
         self.leader = s
@@ -73,7 +73,7 @@ class ZooKeeper(Model):
 
     @action(quorum=Set(Server))
     def write(self, quorum):
-        """The leader has a majority accept a write. The other servers hear of it later (section 4.2)."""
+        """The leader commits a write on a majority; the other servers receive it later (section 4.2)."""
         require(self.committed < self.writes)
         require(self.leader is not None and self.leader in quorum and quorum <= self.up and self.majority(quorum))
         require(all(self.applied[s] == self.committed for s in quorum))
@@ -84,14 +84,14 @@ class ZooKeeper(Model):
 
     @action(fair="weak", fair_per=("s",), s=Server)
     def follow(self, s):
-        """A server that lags behind hears of the next write."""
+        """A lagging server applies the next write."""
         require(self.leader is not None and s in self.up and self.applied[s] < self.committed)
         self.applied[s] += 1
         self.answer = None
 
     @action(s=Server)
     def crash(self, s):
-        """A server crashes. If it was the client's, the client loses its connection."""
+        """A server crashes, and the client loses its connection if it was connected to that server."""
         require(s in self.up and self.crashes_left > 0)
         self.crashes_left -= 1
         self.up.discard(s)
@@ -110,7 +110,7 @@ class ZooKeeper(Model):
         self.answer = None
 
     def accepts(self, s):
-        """Whether a server takes the client: it must have all that the client has seen (section 4.4)."""
+        """Return whether server s has every write that the client has seen, and so accepts it (section 4.4)."""
         return self.applied[s] >= self.seen
 
     @action()
@@ -134,24 +134,24 @@ class ZooKeeper(Model):
 
 
 class TrustsReads(ZooKeeper):
-    """A client takes what it reads for the latest value. Its server may not have heard of the last write yet."""
+    """A client assumes that reads return the latest value, but its server may not have the last write yet."""
 
     properties = [*ZooKeeper.properties, reads_are_fresh]
     expected = violates(reads_are_fresh, found_at={"servers": 3}, hidden_at={"servers": 3, "syncs": True})
 
 
 class ReconnectsAnywhere(ZooKeeper):
-    """A server takes every client, even one that has seen more than the server has. The client sees time go back."""
+    """A server accepts a client that has seen newer writes than the server has, so reads go back in time."""
 
     expected = violates(never_back, found_at={"servers": 3}, hidden_at={"crashes": 0})
 
     def accepts(self, s):
-        """Every server takes the client (against section 4.4)."""
+        """Accept every client (violates section 4.4)."""
         return True
 
 
 class CountsOnWrites(ZooKeeper):
-    """A service counts on being able to write at any time. When the leader crashes, it has to wait for the next one."""
+    """A service assumes that it can always write, but writes block between a leader's crash and the next election."""
 
     properties = [*ZooKeeper.properties, writes_any_time]
     expected = violates(writes_any_time, found_at={"servers": 3, "crashes": 1}, hidden_at={"crashes": 0})

@@ -11,18 +11,17 @@ from quorate_invariants.zookeeper import hears_of_a_change, sees_the_last_value,
 
 
 class ZooKeeperWatches(Model):
-    """A client reads a value and leaves a watch on it, so that the server tells it when the value changes.
+    """A client reads a value and sets a watch, so that the server notifies it when the value changes.
 
-    A watch fires once, and does not say what the new value is. So the client reads again, and that read leaves the next
-    watch. Other parts of the client may read at any time. As long as it waits for its watch, it may use the value that
-    it has: no read returns a newer one before the watch has fired. This takes a connection that keeps messages in
-    order.
+    A watch fires once and does not carry the new value, so the client reads again, which sets the next watch. Other
+    parts of the client may read at any time. While it waits for the watch, the client may use its cached value: no read
+    returns a newer one before the notification arrives. This requires a FIFO connection.
     """
 
     idea = "Registries"
 
     class Order(Enum):
-        """Whether the connection keeps messages in order."""
+        """The delivery order of messages on the connection."""
 
         ANY = "any"
         FIFO = "fifo"
@@ -30,7 +29,7 @@ class ZooKeeperWatches(Model):
     changes = Param(2, minimum=1, maximum=4, doc="how often the value changes")
     order = Param(Order.FIFO, doc="whether messages arrive in the order in which they were sent")
 
-    # the server, then the client
+    # The server, then the client
     End = Node(2, symmetric=False)
     Value = Int(0, changes)
     Changed = Message(src=End, dst=End)
@@ -40,16 +39,16 @@ class ZooKeeperWatches(Model):
     value = Var(Value, init=0)
     watched = Bool(init=False)
     seen = Var(Value, init=0)
-    # whether the client counts on its watch to tell it of the next change
+    # True while the client relies on its watch to report the next change
     waits = Bool(init=False)
-    # whether it counted on its watch, and saw a change that it had not been told of
+    # True if the client saw a new value while it was still waiting for the notification
     surprised = Bool(init=False)
 
     properties = [told_before_seen, sees_the_last_value, hears_of_a_change]
 
     @action(server=End, client=End)
     def change(self, server, client):
-        """Somebody changes the value. The watch, if there is one, fires (section 2.1)."""
+        """Another client changes the value, which fires the watch if one is set (section 2.1)."""
         require(server < client and self.value < self.changes)
         self.value += 1
         if self.watched:
@@ -58,7 +57,7 @@ class ZooKeeperWatches(Model):
 
     @action(server=End, client=End)
     def read(self, server, client):
-        """Some part of the client reads, and leaves a watch. Its request arrives at once; the answer takes its time."""
+        """Some part of the client reads and sets a watch. The request arrives at once; the response is delayed."""
         require(server < client)
         self.ask(server, client)
 
@@ -69,26 +68,26 @@ class ZooKeeperWatches(Model):
         self.ask(server, client)
 
     def ask(self, server, client):
-        """The server leaves a watch and answers. The client has two requests under way at most."""
+        """Set a watch and send the response. The client has at most two outstanding requests."""
         require(sum(1 for answer in self.network.of(self.Answer)) < 2)
         self.watched = True
         self.network.send(self.Answer(src=server, dst=client, value=self.value))
 
     @receive(Changed, fair="weak")
     def notice(self, m):
-        """The client hears that there is a new value."""
+        """The client receives the watch notification."""
         self.waits = False
 
     @receive(Answer, fair="weak")
     def learn(self, m):
-        """The client gets an answer, and waits for its watch from now on."""
+        """The client receives a read response and starts waiting for its watch."""
         self.surprised = self.waits and m.value > self.seen
         self.seen = m.value
         self.waits = True
 
 
 class AnswersOvertake(ZooKeeperWatches):
-    """An answer overtakes the news of a change: the client sees the new value while it still trusts its watch."""
+    """A response overtakes the watch notification, so the client sees a new value while it still trusts its watch."""
 
     order = Param(ZooKeeperWatches.Order.ANY, doc="whether messages arrive in the order in which they were sent")
 
@@ -96,17 +95,17 @@ class AnswersOvertake(ZooKeeperWatches):
 
 
 class WatchesLater(ZooKeeperWatches):
-    """The client reads first, and asks for a watch in a second request. No watch tells it of a change in between."""
+    """The client sets the watch in a separate request after the read, so it misses a change in between."""
 
     expected = violates(told_before_seen, found_at={"changes": 1})
 
     def ask(self, server, client):
-        """The server answers, and leaves no watch."""
+        """Send the response without setting a watch."""
         require(sum(1 for answer in self.network.of(self.Answer)) < 2)
         self.network.send(self.Answer(src=server, dst=client, value=self.value))
 
     @action(fair="weak")
     def leave_watch(self):
-        """The second request arrives."""
+        """The second request arrives and sets the watch."""
         require(self.waits and not self.watched)
         self.watched = True

@@ -1,9 +1,9 @@
 """Raft in layers (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014).
 
-Read them in this order: `elections`, `replication`, `state_machine`, `messages`; the last is `raft`, and `bugs` has
-the mistakes that implementations have made in it. On the same layers stand `disk`, `membership` and `reads`, each with
-its own mistakes. `prevote` and `progress` ask what must happen at last; so does `raft-liveness`: is a leader elected?
-`figure2` adds invariants for the individual rules of the paper's figure 2.
+Read the layers in this order: `elections`, `replication`, `state_machine`, `messages`. The last defines the model
+`raft`, and `bugs` has bugs from real implementations. `disk`, `membership` and `reads` extend the same layers, each
+with its own broken variants. `prevote`, `progress` and the model `raft-liveness` check liveness. `figure2` adds
+invariants for the individual rules of the paper's figure 2.
 """
 
 from quorate_models.raft.bugs import (

@@ -1,5 +1,5 @@
-"""Mistakes in Raft's elections, log and commitment (Ongaro & Ousterhout, "In Search of an Understandable Consensus
-Algorithm", 2014, cited by section). Each overrides what the mistake changes, and no more.
+"""Bugs in Raft's elections, log replication and commitment (Ongaro & Ousterhout, "In Search of an Understandable
+Consensus Algorithm", 2014, cited by section). Each variant overrides only the method that contains the bug.
 """
 
 from __future__ import annotations
@@ -18,12 +18,11 @@ from quorate_models.raft.messages import Raft
 
 
 class CommitsOlderTerms(Raft):
-    """A leader commits an entry of an earlier term once a majority has it: the paper's figure 8.
+    """A leader commits an entry of an earlier term once a majority stores it (the paper's figure 8).
 
-    It looks safe, since a majority has the entry. But a server that has an entry of a later term can still win an
-    election: it was leader in between, and told nobody of its entry. It then overwrites what was committed. Four terms
-    it takes: the old entry, the one in between, the return of the first leader, and that of the other. With two servers
-    a majority is both, and with three terms no one comes between.
+    A server that led an intermediate term and replicated nothing can still win an election with its newer entry, and
+    then overwrites the committed one. This takes four terms: one for each of the two entries, and one for the
+    reelection of each leader. With two servers a majority is both, and three terms leave no intermediate term.
     """
 
     expected = violates(
@@ -33,15 +32,15 @@ class CommitsOlderTerms(Raft):
     )
 
     def may_commit(self, i, n):
-        """Counting replicas is enough (against 5.4.2)."""
+        """Commit by counting replicas, regardless of the entry's term (violates 5.4.2)."""
         return True
 
 
 class VotesWithoutComparingLogs(Raft):
-    """A server votes for any candidate, whether or not it lacks entries that the voter has.
+    """A server grants its vote without checking that the candidate's log is up to date.
 
-    A leader can then be elected without an entry that was committed in the term before. Of two servers, the majority
-    is both, so that everyone has what is committed.
+    A leader can then be elected without an entry that was committed in the previous term. With two servers a majority
+    is both, so every server has every committed entry.
     """
 
     expected = violates(
@@ -51,17 +50,17 @@ class VotesWithoutComparingLogs(Raft):
     )
 
     def up_to_date(self, i, j):
-        """Every log is good enough (against 5.4.1)."""
+        """Treat every log as up to date (violates 5.4.1)."""
         return True
 
 
 class DoubleVote(Raft):
-    """A server remembers its vote for itself only, and votes for everyone else who asks in its term.
+    """A server that has not voted for itself grants its vote to every candidate of its term.
 
-    Of two servers that both stand, each keeps its own vote, and neither has a majority.
+    With two servers, both candidates vote for themselves and neither gets a majority.
     """
 
-    # one_vote_per_term would tell it sooner
+    # one_vote_per_term would fail first
     properties = [election_safety, leader_elected]
     expected = violates(
         election_safety,
@@ -70,17 +69,17 @@ class DoubleVote(Raft):
     )
 
     def may_vote(self, j, i):
-        """Whether the terms and logs are right, and the server has not voted for itself (against 5.2)."""
+        """Check the term and the log, but ignore an earlier vote for another server (violates 5.2)."""
         return self.term[j] == self.term[i] and self.voted_for[j] != j and self.up_to_date(i, j)
 
 
 class ForgetsItsVote(Raft):
-    """Neither the term nor the vote is written to disk before a server answers: a restart forgets both (figure 2).
+    """A server does not persist its term and vote before responding, so a restart loses both (figure 2).
 
-    A server that voted, crashed and came back votes once more in the same term.
+    A server that votes and then restarts can vote again in the same term.
     """
 
-    # one_vote_per_term would tell it sooner: the term goes back
+    # one_vote_per_term would fail first, because the term decreases
     properties = [election_safety, leader_elected]
     expected = violates(
         election_safety,
@@ -89,21 +88,21 @@ class ForgetsItsVote(Raft):
     )
 
     def lose_memory(self, i):
-        """Of what is on the disk only the log is left (against figure 2, persistent state)."""
+        """Lose the term and the vote too; only the log survives (violates figure 2, persistent state)."""
         super().lose_memory(i)
         self.term[i] = 0
         self.voted_for[i] = None
 
 
 class TruncatesAlways(Raft):
-    """A follower makes its log what the call says: it drops all that comes after the entry before the new ones.
+    """A follower truncates its log after prevLogIndex on every AppendEntries, even without a conflict.
 
-    So do many first implementations, since figure 2 says it in a subordinate clause: only "if an existing entry
-    conflicts with a new one". A call that was sent before, and comes late, then removes entries that the follower has
-    acknowledged, and that count as replicated on it. On links that keep the order no call comes late.
+    This is common in first implementations; figure 2 truncates only "if an existing entry conflicts with a new one". A
+    delayed call then removes entries that the follower has acknowledged and the leader counts as replicated. FIFO links
+    hide the bug.
     """
 
-    # acknowledged_durable would tell it sooner: no majority has the entry any more
+    # acknowledged_durable would fail first, because the entry is no longer on a majority
     properties = [leader_completeness, leader_elected, write_acknowledged]
     expected = violates(
         leader_completeness,
@@ -112,15 +111,15 @@ class TruncatesAlways(Raft):
     )
 
     def has_already(self, m):
-        """An entry that is there already is taken for one that is not (against figure 2, AppendEntries, 3)."""
+        """Treat entries that are already in the log as new (violates figure 2, AppendEntries, 3)."""
         return False
 
 
 class MatchGoesBack(Raft):
-    """A leader takes the index in the answer that came last for how far the server has come.
+    """A leader sets matchIndex from the latest response, even if that lowers it.
 
-    The answer to an earlier call, which was overtaken, makes it go back (figure 2: "increases monotonically"). It then
-    sends entries again that the server has; and in implementations that count on it, worse.
+    The response to an older, reordered call lowers matchIndex (figure 2: "increases monotonically"). The leader then
+    resends entries that the follower has, and code that relies on monotonicity can fail in worse ways.
     """
 
     expected = violates(
@@ -130,7 +129,7 @@ class MatchGoesBack(Raft):
     )
 
     def note_match(self, i, j, n):
-        """What the answer says is noted as it is (against figure 2, volatile state on leaders)."""
+        """Overwrite matchIndex unconditionally (violates figure 2, volatile state on leaders)."""
         self.match_index[i][j] = n
 
 
@@ -147,7 +146,7 @@ class HalfElects(Raft):
     )
 
     def count_votes(self, i):
-        """Accept half of the votes (against 5.2)."""
+        """Accept half of the votes (violates 5.2)."""
         if 2 * len(self.votes[i]) >= self.servers:
             self.become_leader(i)
 
@@ -167,7 +166,7 @@ class CommitsWithoutMajority(Raft):
     )
 
     def replicated(self, i, n):
-        """Count the leader's own copy as enough (against 5.3)."""
+        """Count the leader's own copy as enough (violates 5.3)."""
         return True
 
 
@@ -184,7 +183,7 @@ class NeverStepsDown(Raft):
     )
 
     def observe_term(self, i, term):
-        """Adopt a higher term without becoming a follower (against 5.1)."""
+        """Adopt a higher term without becoming a follower (violates 5.1)."""
         if term > self.term[i]:
             self.term[i] = term
             self.voted_for[i] = None
@@ -204,7 +203,7 @@ class AcceptsStaleTerms(Raft):
     )
 
     def on_append_entries(self, m, answered):
-        """Take in the entries of a stale call too (against figure 2, AppendEntries, 1)."""
+        """Append the entries of a stale call too (violates figure 2, AppendEntries, 1)."""
         if m.term < self.term[m.dst] and self.role[m.dst] == self.Role.FOLLOWER and self.consistent(m):
             self.take_in(m)
         super().on_append_entries(m, answered)
@@ -213,8 +212,8 @@ class AcceptsStaleTerms(Raft):
 class SkipsPrevIndexCheck(Raft):
     """A follower accepts AppendEntries although its log ends before prevLogIndex.
 
-    It then acknowledges, and takes for committed, entries that it does not have. The first leader starts at index 1
-    with every follower, so the gap needs a second term.
+    It then acknowledges and commits entries that it does not have. The first leader starts at index 1 with every
+    follower, so the gap needs a second term.
     """
 
     properties = [leader_completeness, leader_elected, write_acknowledged]
@@ -225,7 +224,7 @@ class SkipsPrevIndexCheck(Raft):
     )
 
     def has_prev_index(self, m):
-        """Accept any prevLogIndex (against figure 2, AppendEntries, 2)."""
+        """Accept any prevLogIndex (violates figure 2, AppendEntries, 2)."""
         return True
 
 
@@ -243,12 +242,12 @@ class SkipsPrevTermCheck(Raft):
     )
 
     def prev_term_differs(self, m):
-        """Accept any term at prevLogIndex (against figure 2, AppendEntries, 2)."""
+        """Accept any term at prevLogIndex (violates figure 2, AppendEntries, 2)."""
         return False
 
 
 class CommitsPastNewEntries(Raft):
-    """A follower takes over the leader's commit index without limiting it to the last entry of the call.
+    """A follower adopts the leader's commit index without limiting it to the last entry of the call.
 
     It then commits entries that it lacks, or stale ones of its own. With one entry in a log, no call ends before the
     commit index.
@@ -262,5 +261,5 @@ class CommitsPastNewEntries(Raft):
     )
 
     def commit_to_send(self, i, n):
-        """Return leaderCommit as it is (against figure 2, AppendEntries, 5)."""
+        """Return leaderCommit unchanged (violates figure 2, AppendEntries, 5)."""
         return self.commit_index[i]

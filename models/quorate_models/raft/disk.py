@@ -1,4 +1,4 @@
-"""Raft on disks that take their time (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 10.2.1: writing
+"""Raft with asynchronous disk writes (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 10.2.1: writing
 to the leader's disk in parallel).
 """
 
@@ -29,15 +29,15 @@ from quorate_models.raft.state_machine import StateMachines
 
 
 class Disks(StateMachines):
-    """A leader sends its entries to the others while it still writes them to its own disk.
+    """A leader replicates entries to its followers while it writes them to its own disk.
 
-    Only what is on its disk may it count as replicated on itself. A follower answers when it has written. A crash loses
-    the entries that are not on the disk; terms and votes are written before they are told to anyone.
+    The leader counts itself toward a majority only for entries on its disk. A follower writes before it responds. A
+    crash loses unwritten entries; terms and votes are persisted before they are sent.
     """
 
     idea = "Raft"
 
-    # how many entries of a server's log are on its disk
+    # Length of the log prefix that is on disk
     written = Map(StateMachines.Server, StateMachines.Index, init=0, durable=True)
 
     properties = [
@@ -62,30 +62,30 @@ class Disks(StateMachines):
 
     @action(i=StateMachines.Server)
     def write(self, i):
-        """A server's log is on its disk (dissertation, 10.2.1)."""
+        """A server flushes its log to disk (dissertation, 10.2.1)."""
         require(self.written[i] < len(self.log[i]))
         self.written[i] = len(self.log[i])
 
     def acknowledges(self, i, j, n):
-        """A leader counts itself only for what is on its disk (dissertation, 10.2.1)."""
+        """Count the leader itself only for entries on its disk (dissertation, 10.2.1)."""
         return self.written[i] >= n if i == j else super().acknowledges(i, j, n)
 
     def take_in(self, m):
-        """A follower writes what it takes in, before it answers (5.3; figure 2)."""
+        """Append the entries and write them to disk before responding (5.3; figure 2)."""
         super().take_in(m)
         self.written[m.dst] = len(self.log[m.dst])
 
     def lose_memory(self, i):
-        """Of the log is left what is on the disk (figure 2)."""
+        """Also lose the entries that are not on disk (figure 2)."""
         super().lose_memory(i)
         self.log[i] = self.log[i][: self.written[i]]
 
 
 class CountsItselfTooSoon(Disks):
-    """A leader counts itself for entries that it has not written yet.
+    """A leader counts itself toward a majority for entries that it has not written to disk.
 
-    A single voter is a majority by itself: it commits at once, answers the client, and after a crash the write is gone.
-    So did etcd's library, whose single voter handed out a commit together with the entry still to be written.
+    A single voter is a majority: it commits at once, responds to the client, and loses the write in a crash. etcd's
+    library had this bug: a single voter reported an entry as committed while it was still to be written.
     """
 
     expected = violates(
@@ -95,5 +95,5 @@ class CountsItselfTooSoon(Disks):
     )
 
     def acknowledges(self, i, j, n):
-        """What is in its memory is enough for the leader itself (against the dissertation, 10.2.1)."""
+        """Count the leader's in-memory copy (violates the dissertation, 10.2.1)."""
         return i == j or super().acknowledges(i, j, n)

@@ -53,7 +53,7 @@ class Figure2(Raft):
     ]
 
     def request_vote(self, i, j, answered):
-        """A candidate asks a server for its vote; whichever of them receives a higher term must adopt it."""
+        """A candidate requests a vote; the side that receives a higher term must adopt it."""
         super().request_vote(i, j, answered)
         if self.term[j] < self.term[i] or (answered and self.term[i] < self.term[j]):
             self.ignored_term = True

@@ -1,6 +1,6 @@
-"""Raft whose members change one at a time (Ongaro, "Consensus: Bridging Theory and Practice", 2014, chapter 4), with
-the correction of 2015: a leader first commits an entry of its own term (Ongaro, "bug in single-server membership
-changes", on the list raft-dev).
+"""Raft with single-server membership changes (Ongaro, "Consensus: Bridging Theory and Practice", 2014, chapter 4),
+including the 2015 fix: a leader first commits an entry of its own term (Ongaro, "bug in single-server membership
+changes", on the raft-dev list).
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ from quorate_models.raft.replication import Replication
 
 
 class Membership(Replication):
-    """Entries of the log say who the members are from there on, and each server goes by the last one in its log.
+    """Log entries carry the cluster configuration, and each server uses the latest one in its log.
 
-    A request of a client repeats the present members: what it asks for does not matter here, and it serves as the first
-    entry of a term. A leader does not remove itself.
+    A client request repeats the current configuration: its command is irrelevant here, and it serves as the first entry
+    of a term. A leader never removes itself.
 
-    The default has 224,334 states. Larger bounds take longer: servers=4 with members=3, changes=1 and max_log=2 has
-    1.9 M (some seconds), and servers=4 with members=4, max_term=3, max_log=2 and crashes=0 has 10.7 M (20 s).
+    The default has 224,334 states. Larger bounds take longer: servers=4 with members=3, changes=1 and max_log=2 has 1.9
+    M (a few seconds), and servers=4 with members=4, max_term=3, max_log=2 and crashes=0 has 10.7 M (20 s).
     """
 
     idea = "Raft"
@@ -52,7 +52,7 @@ class Membership(Replication):
     )
 
     log = Map(Elections.Server, Seq(Entry, Replication.max_log), init=(), durable=True)
-    # the members before any change
+    # The initial configuration
     first = Set(Elections.Server, init=...)
     changed = Int(0, changes, init=0)
 
@@ -72,13 +72,13 @@ class Membership(Replication):
 
     @init(group=Set(Elections.Server))
     def begin(self, group):
-        """Some servers are members (dissertation, 4.1)."""
+        """A subset of the servers forms the initial configuration (dissertation, 4.1)."""
         require(len(group) == min(self.members, self.servers))
         self.first = group
 
     @action(i=Elections.Server, j=Elections.Server)
     def change(self, i, j):
-        """A leader adds a server or removes one, once the change before is committed (dissertation, 4.1)."""
+        """A leader adds or removes one server, once the previous change is committed (dissertation, 4.1)."""
         require(self.role[i] == self.Role.LEADER and j != i and self.changed < self.changes)
         require(self.config(i) == self.config_at(i, self.commit_index[i]) and self.may_change(i))
         within(len(self.log[i]) < self.max_log)
@@ -87,40 +87,40 @@ class Membership(Replication):
         self.log[i].append(self.Entry(term=self.term[i], members=members - {j} if j in members else members | {j}))
 
     def may_change(self, i):
-        """Whether the leader has committed an entry of its own term (the correction of 2015)."""
+        """Return whether the leader has committed an entry of its own term (the 2015 fix)."""
         return self.commit_index[i] > 0 and self.log[i][self.commit_index[i] - 1].term == self.term[i]
 
     def config(self, i):
-        """The members by the last entry in a server's log, committed or not (dissertation, 4.1)."""
+        """Return the latest configuration in server i's log, committed or not (dissertation, 4.1)."""
         return self.config_at(i, len(self.log[i]))
 
     def config_at(self, i, n):
-        """The members by the entry at index n of a server's log."""
+        """Return the configuration at index n of server i's log."""
         return self.log[i][n - 1].members if n > 0 else self.first
 
     def entry(self, i, v):
-        """A request changes no members."""
+        """Return an entry that keeps the current configuration."""
         return self.Entry(term=self.term[i], members=self.config(i))
 
     def has_majority(self, i, group):
-        """A majority of the members, as the server knows them (dissertation, 4.1)."""
+        """Return whether the group contains a majority of server i's configuration (dissertation, 4.1)."""
         return 2 * len(group & self.config(i)) > len(self.config(i))
 
     def may_stand(self, i):
-        """Only a member stands for election (dissertation, 4.2.2)."""
+        """Let only members start an election (dissertation, 4.2.2)."""
         return i in self.config(i)
 
     def may_talk(self, i, j):
-        """Candidates and leaders call the members that they know of; who is called answers (dissertation, 4.2.3)."""
+        """Call only members of the caller's configuration; any server responds (dissertation, 4.2.3)."""
         return i != j and j in self.config(i)
 
 
 class ChangesBeforeItCommits(Membership):
-    """A leader begins a change before it has committed an entry of its own term, as the dissertation had it at first.
+    """A leader starts a membership change before it has committed an entry of its own term.
 
-    One leader began a change and told nobody; the next, elected by the old members, commits another change. The first
-    returns with a majority of the members in its own log, which need not meet a majority of those in the other's. Two
-    terms, or one change, do not show it.
+    The dissertation originally allowed this. One leader appends a change without replicating it; the next, elected by
+    the old configuration, commits a different change. The first is then reelected by a majority of its own
+    configuration, which need not intersect a majority of the other. Two terms, or one change, are not enough.
     """
 
     expected = violates(
@@ -130,5 +130,5 @@ class ChangesBeforeItCommits(Membership):
     )
 
     def may_change(self, i):
-        """A leader may change the members at once (against the correction of 2015)."""
+        """Allow a change at once (violates the 2015 fix)."""
         return True

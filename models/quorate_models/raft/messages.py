@@ -1,5 +1,5 @@
-"""Raft: elections, the replicated log, state machines, crashes, and AppendEntries calls that a network delays (Ongaro &
-Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014).
+"""Raft with elections, log replication, state machines, crashes and delayed AppendEntries calls (Ongaro & Ousterhout,
+"In Search of an Understandable Consensus Algorithm", 2014).
 """
 
 from __future__ import annotations
@@ -31,24 +31,23 @@ from quorate_models.raft.state_machine import StateMachines
 
 
 class Order(Enum):
-    """Whether messages overtake each other on their way from one server to another."""
+    """The delivery order of messages between two servers."""
 
     ANY = "any"
     FIFO = "fifo"
 
 
 class Raft(StateMachines):
-    """Servers elect a leader, who replicates a log of client requests to their state machines.
+    """Servers elect a leader, which replicates a log of client requests to their state machines.
 
-    The package has it in layers, each to be read by itself: `elections`, `replication`, `state_machine`, and here the
-    network. AppendEntries calls are delayed, lost and sent again; they overtake each other unless the order is fifo.
-    Their answers arrive with them or not at all: one that is late says what the leader could have learnt before, or is
-    of an old term and void. With in_flight=0 a call is one step, which is all that mistakes in elections and commitment
-    need.
+    The model is built in layers that can be read separately: `elections`, `replication`, `state_machine`, and here the
+    network. AppendEntries calls are delayed, lost, retried and, unless the order is fifo, reordered. A response arrives
+    in the same step as its call or is lost: a delayed one would carry only what the leader could have learned earlier,
+    or a stale term. With in_flight=0 a call is one step, which suffices for election and commitment bugs.
 
-    The default has 1.8 M states. Larger bounds take longer: max_log=2 with in_flight=1 has 4.2 M (10 s); max_log=2
-    with max_term=4, in_flight=0 and crashes=0 has 5.4 M (12 s); servers=4 with in_flight=1 and crashes=0 has 1.9 M
-    (5 s); max_log=2 with in_flight=2 and crashes=0 has more than 20 M (minutes).
+    The default has 1.8 M states. Larger bounds take longer: max_log=2 with in_flight=1 has 4.2 M (10 s); max_log=2 with
+    max_term=4, in_flight=0 and crashes=0 has 5.4 M (12 s); servers=4 with in_flight=1 and crashes=0 has 1.9 M (5 s);
+    max_log=2 with in_flight=2 and crashes=0 has more than 20 M (minutes).
     """
 
     idea = "Raft"
@@ -77,7 +76,7 @@ class Raft(StateMachines):
     ]
 
     def transmit(self, m):
-        """The call is on its way, if that keeps to the bound."""
+        """Send the call, within the `in_flight` bound; deliver it at once if the bound is 0."""
         if self.in_flight == 0:
             super().transmit(m)
         else:
@@ -86,5 +85,5 @@ class Raft(StateMachines):
 
     @receive(Replication.AppendEntries, answered=Bool())
     def receive_append_entries(self, m, answered):
-        """A call arrives, late perhaps; its answer arrives too, or is lost (5.3, 5.5)."""
+        """A server receives a possibly delayed AppendEntries; its response is delivered or lost (5.3, 5.5)."""
         self.on_append_entries(m, answered)

@@ -1,5 +1,5 @@
-"""Is a request to Raft ever applied? (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014,
-sections 5.3 and 5.6: a steady leader makes progress.)
+"""Liveness of log replication in Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014,
+sections 5.3 and 5.6: a steady leader makes progress).
 """
 
 from __future__ import annotations
@@ -11,16 +11,16 @@ from quorate_models.raft_liveness import RaftLiveness
 
 
 class Progress(RaftLiveness):
-    """A client makes one request, at any time; the leader that is elected has every server apply it.
+    """A client makes one request at any time, and the elected leader gets every server to apply it.
 
-    Elections are those of `raft-liveness`, with what is assumed of time there. Once there is a leader, its heartbeats
-    keep the others from standing. Each server that the leader can call is called at last (weak fairness).
+    Elections and their timing assumptions come from `raft-liveness`. Once there is a leader, its heartbeats prevent
+    further elections. AppendEntries is weakly fair for each follower.
     """
 
     idea = "Raft"
 
     has_request = Bool(init=False)
-    # the servers that have the entry in their logs, and those that have applied it
+    # The servers that have the entry in their logs, and the servers that have applied it
     has_entry = Set(RaftLiveness.Server, init=set())
     has_applied = Set(RaftLiveness.Server, init=set())
 
@@ -31,19 +31,19 @@ class Progress(RaftLiveness):
 
     @action()
     def request(self):
-        """A client makes its request, and repeats it until there is a leader to take it (section 8)."""
+        """A client makes its request, and retries until a leader accepts it (section 8)."""
         require(not self.has_request)
         self.has_request = True
 
     @action(fair="weak", i=RaftLiveness.Server)
     def append(self, i):
-        """The leader takes the request into its log (5.3)."""
+        """The leader appends the request to its log (5.3)."""
         require(self.role[i] == self.Role.LEADER and self.has_request)
         self.has_entry.add(i)
 
     @action(fair="weak", fair_per=("i", "j"), i=RaftLiveness.Server, j=RaftLiveness.Server)
     def append_entries(self, i, j):
-        """The leader has a server append the entry, and tells it when the entry is committed (5.3)."""
+        """The leader replicates the entry to a follower, which applies it if it is committed (5.3)."""
         require(self.role[i] == self.Role.LEADER and i in self.has_entry and i != j)
         self.has_entry.add(j)
         if i in self.has_applied:
@@ -57,14 +57,14 @@ class Progress(RaftLiveness):
 
 
 class RetriesNoMore(Progress):
-    """A leader sends an entry once, and does not care whether it arrives.
+    """A leader sends an entry once and does not retry if the call is lost.
 
-    Section 5.3 has it retry "indefinitely"; nothing else makes a lost call arrive. A single server has nobody to call.
+    Section 5.3 requires retrying "indefinitely"; nothing else recovers a lost call. A single server makes no calls.
     """
 
     expected = violates("request_leads_to_applied", found_at={"servers": 2}, hidden_at={"servers": 1})
 
     @action(i=RaftLiveness.Server, j=RaftLiveness.Server)
     def append_entries(self, i, j):
-        """A call may arrive, or not (against 5.3)."""
+        """The leader sends the entry without fairness, so it may never arrive (violates 5.3)."""
         super().append_entries(i, j)

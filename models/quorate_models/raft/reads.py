@@ -1,5 +1,5 @@
-"""Reads from Raft's leader without an entry in the log (Ongaro, "Consensus: Bridging Theory and Practice", 2014,
-section 6.4: processing read-only queries more efficiently; Ongaro & Ousterhout, 2014, section 8).
+"""Read-only queries in Raft that bypass the log (Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 6.4:
+processing read-only queries more efficiently; Ongaro & Ousterhout, 2014, section 8).
 """
 
 from __future__ import annotations
@@ -31,13 +31,13 @@ from quorate_models.raft.state_machine import StateMachines
 
 
 class Reads(StateMachines):
-    """A client asks a leader what is in its state machine, and must hear of all that any client was told of before.
+    """A client reads from a leader's state machine and must see every write that any client has seen before.
 
-    The leader notes its commit index, the read index; hears from a majority that it still leads; waits until its state
-    machine is as far; and answers. One client reads at a time. What it is told of is from then on what clients know.
+    The leader records its commit index as the read index, confirms its leadership with a majority, waits until it has
+    applied the read index, and responds. One client reads at a time, and the writes it sees count as acknowledged.
 
-    The network may be parted in two. On links that are up messages take no time, so that without a partition a leader
-    knows at once when another is elected.
+    The network may split in two. Working links deliver messages instantly, so without a partition a leader learns at
+    once that another has been elected.
 
     The default has 347,649 states; max_log=2 with crashes=0 has 2.6 M, found in 5 s.
     """
@@ -47,10 +47,10 @@ class Reads(StateMachines):
     partitions = Param(1, minimum=0, maximum=4, doc="how often the network is parted at most")
     reads = Param(1, minimum=0, maximum=4, doc="how many reads are answered at most")
 
-    # the servers that are cut off from the others
+    # The servers that are partitioned from the others
     away = Set(StateMachines.Server, init=set())
     parted = Int(0, partitions, init=0)
-    # the leader that is asked; how many writes clients knew of then; the read index; who confirms that it leads
+    # The pending read: its leader, the number of writes acknowledged at its start, the read index, the confirmations
     reader = Option(StateMachines.Server, init=None)
     known_then = Int(0, StateMachines.max_log, init=0)
     read_index = Int(0, StateMachines.max_log, init=0)
@@ -80,7 +80,7 @@ class Reads(StateMachines):
 
     @action(i=StateMachines.Server)
     def ask(self, i):
-        """A client asks a leader, which notes its commit index as the read index (dissertation, 6.4, steps 1 and 2)."""
+        """A leader starts a read, taking its commit index as the read index (dissertation, 6.4, steps 1 and 2)."""
         require(self.reader is None and self.answered < self.reads)
         require(self.role[i] == self.Role.LEADER and self.may_read(i))
         self.reader = i
@@ -90,7 +90,7 @@ class Reads(StateMachines):
 
     @action(i=StateMachines.Server, j=StateMachines.Server)
     def confirm(self, i, j):
-        """A heartbeat tells the leader that a server follows it, or of a newer term (dissertation, 6.4, step 3)."""
+        """A heartbeat response confirms the leader or reveals a higher term (dissertation, 6.4, step 3)."""
         require(i == self.reader and j not in self.confirmed and self.may_talk(i, j))
         self.observe_term(i, self.term[j])
         if self.reader == i:
@@ -99,7 +99,7 @@ class Reads(StateMachines):
 
     @action(i=StateMachines.Server)
     def answer(self, i):
-        """The leader's state machine has come to the read index: it answers (dissertation, 6.4, steps 4 and 5)."""
+        """The leader has applied the read index and responds to the client (dissertation, 6.4, steps 4 and 5)."""
         require(i == self.reader and self.may_answer(i))
         self.answered += 1
         if len(self.machine[i]) > len(self.acknowledged):
@@ -107,22 +107,22 @@ class Reads(StateMachines):
         self.forget_read()
 
     def may_read(self, i):
-        """Whether the leader has committed an entry of its term, and so knows what is committed (6.4, step 1)."""
+        """Return whether the leader has committed in its term, so its commit index is current (6.4, step 1)."""
         return self.commit_index[i] > 0 and self.log[i][self.commit_index[i] - 1].term == self.term[i]
 
     def may_answer(self, i):
-        """Whether a majority confirms that it leads, and it has applied what was committed (6.4, steps 3 and 4)."""
+        """Return whether a majority has confirmed the leader and it has applied the read index (6.4, steps 3 and 4)."""
         return self.has_majority(i, self.confirmed) and len(self.machine[i]) >= self.read_index
 
     def forget_read(self):
-        """The client has its answer, or gives up."""
+        """Clear the pending read."""
         self.reader = None
         self.known_then = 0
         self.read_index = 0
         self.confirmed = set()
 
     def step_down(self, i):
-        """Who is no leader any more does not answer."""
+        """Also abandon the server's pending read."""
         super().step_down(i)
         if self.reader == i:
             self.forget_read()
@@ -131,7 +131,7 @@ class Reads(StateMachines):
 
     @action(side=Set(StateMachines.Server))
     def partition(self, side):
-        """Some servers, at most half of them, do not reach the others any more (5.2)."""
+        """At most half of the servers are partitioned from the others (5.2)."""
         require(self.parted < self.partitions and len(self.away) == 0)
         require(len(side) > 0 and 2 * len(side) <= self.servers)
         self.parted += 1
@@ -139,16 +139,16 @@ class Reads(StateMachines):
 
     @action()
     def heal(self):
-        """The partition is over."""
+        """The partition heals."""
         require(len(self.away) > 0)
         self.away = set()
 
     def may_talk(self, i, j):
-        """Servers on the same side of a partition reach each other."""
+        """Return whether two servers are on the same side of the partition."""
         return i != j and (i in self.away) == (j in self.away)
 
     def become_leader(self, i):
-        """A new leader sends heartbeats at once; who is reached joins its term (5.2; figure 2, leaders)."""
+        """Also send heartbeats at once, so that reachable servers adopt the new term (5.2; figure 2, leaders)."""
         super().become_leader(i)
         for j in self.Server:
             if self.may_talk(i, j):
@@ -156,10 +156,10 @@ class Reads(StateMachines):
 
 
 class AnswersAlone(Reads):
-    """A leader answers a read from its state machine at once, without asking anyone whether it still leads.
+    """A leader serves a read without confirming with a majority that it is still the leader.
 
-    Cut off from the others, it does not know that they have elected another leader and written since. Two entries it
-    takes: one that it commits, so that it may read, and the one that it does not see.
+    A partitioned leader does not know that the others have elected a new leader and committed a write. This takes two
+    entries: one that the old leader commits so that it may serve reads, and one that it misses.
     """
 
     properties = [linearizable_reads, leader_elected, write_acknowledged, read_of_a_write]
@@ -170,15 +170,15 @@ class AnswersAlone(Reads):
     )
 
     def may_answer(self, i):
-        """What is in its own state machine is enough (against the dissertation, 6.4, step 3)."""
+        """Skip the leadership confirmation (violates the dissertation, 6.4, step 3)."""
         return len(self.machine[i]) >= self.read_index
 
 
 class ReadsBeforeItCommits(Reads):
-    """A new leader notes its commit index before it has committed an entry of its own term.
+    """A new leader records the read index before it has committed an entry of its own term.
 
-    It has all that was committed, but its commit index may be behind. That it leads is confirmed, and it answers
-    without a write that a client was told of. With one term there is one leader, which committed the write itself.
+    Its log has every committed entry, but its commit index may lag. A majority confirms it, and its response omits an
+    acknowledged write. With one term, the only leader has committed the write itself.
     """
 
     expected = violates(
@@ -188,5 +188,5 @@ class ReadsBeforeItCommits(Reads):
     )
 
     def may_read(self, i):
-        """Any leader knows enough (against the dissertation, 6.4, step 1)."""
+        """Let any leader serve reads (violates the dissertation, 6.4, step 1)."""
         return True
