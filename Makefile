@@ -1,4 +1,4 @@
-# Everything here works on a fresh checkout with Python 3.11 or newer and make: what is missing is installed into .venv, once.
+# Every target works on a fresh checkout with Python 3.11 or newer and make. Dependencies are installed into .venv once.
 
 PYTHON ?= python3
 VENV   ?= .venv
@@ -7,25 +7,25 @@ BIN     := $(VENV)/bin
 RUNTIME := $(VENV)/.installed
 DEV     := $(VENV)/.installed-dev
 
-# The versions that these commands install, build tools too. They bind nobody who installs Quorate by other means.
+# Pinned versions for these targets, including build tools. They do not constrain other installations of Quorate.
 LOCK    := constraints.txt
-# The same, each package that pyproject.toml names in the lowest release that it allows.
+# The same pins, but with each direct dependency at the lowest release that pyproject.toml allows.
 LOWEST  := lowest.txt
 COMPILED = $(BIN)/uv pip compile --quiet --universal --python-version 3.11 --all-extras --custom-compile-command 'make lock'
 PINNED  := PIP_CONSTRAINT=$(LOCK) PIP_BUILD_CONSTRAINT=$(LOCK)
 PIP     := $(PINNED) $(BIN)/python -m pip --disable-pip-version-check --quiet
 
-# What pip says is only of interest when it fails.
+# Show pip's output only if it fails.
 LOG    := $(VENV)/install.log
 LOGGED  = >$(LOG) 2>&1 || { cat $(LOG) >&2; exit 1; }
 
-# Hundreds of commands are started by the tests, and each would compile all sources again.
+# The tests start hundreds of subprocesses, and without bytecode caching each would recompile every source file.
 unexport PYTHONDONTWRITEBYTECODE
 
-# On both cores; the one that is done first takes over from the other.
+# Two workers; an idle worker steals tests from the other.
 PYTEST := $(BIN)/python -m pytest -n 2 --dist worksteal
 
-# Python for browsers, from npm, and the packages from PyPI that are compiled for it.
+# Pyodide, from npm, and the PyPI packages built for it.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
@@ -38,19 +38,19 @@ help:
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "make test-both   both tiers"
 	@echo "make test-full   all tests, with new random examples each time"
-	@echo "make test-newest both tiers, with the newest release of everything that we use"
-	@echo "make test-lowest the tests of what uses other packages, with the lowest releases that pyproject.toml allows"
-	@echo "make test-browser the engine as WebAssembly, and the page that has it"
-	@echo "make coverage    both tiers, and the lines that none of them runs, also as pages in build/coverage"
-	@echo "make lock        renew $(LOCK), the versions that these commands install"
+	@echo "make test-newest both tiers, with the newest release of every dependency"
+	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
+	@echo "make test-browser test the WebAssembly engine and the playground"
+	@echo "make coverage    both tiers, with a line coverage report, also as HTML in build/coverage"
+	@echo "make lock        update the pinned versions in $(LOCK)"
 	@echo "make lint        ruff and mypy"
-	@echo "make docs        make docs/reference/errors.md from the catalogue of mistakes"
+	@echo "make docs        generate docs/reference/errors.md from the diagnostics catalog"
 	@echo "make site        build the documentation into build/site"
-	@echo "make playground  build the page on which Quorate runs in a browser, into build/playground"
+	@echo "make playground  build the browser playground into build/playground"
 	@echo "make gallery     draw the counterexamples of all broken variants into docs/gallery"
 	@echo "make benchmark   measure the speed of the checker"
 	@echo "make wheel       build the source distribution and the wheel into dist/"
-	@echo "make clean       remove everything that these commands made in this folder"
+	@echo "make clean       remove the virtual environments, build output and caches"
 
 demo: $(RUNTIME)
 	$(BIN)/quorate test raft paxos gossip
@@ -75,7 +75,7 @@ test-browser: $(DEV) playground
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
 	@$(PYTEST) -m full tests/reports/test_playground.py
 
-# The lowest releases that pyproject.toml allows are ones that work. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
+# Verify the lower bounds in pyproject.toml. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:
 	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
 		TESTS="$(addprefix tests/checker/,smt codegen search $(addprefix analyses/,probabilistic prove disk_search)) \
@@ -85,7 +85,7 @@ test-newest:
 	@rm -rf .venv-newest
 	@$(MAKE) test-both VENV=.venv-newest LOCK=/dev/null
 
-# From Python 3.12 on it costs next to nothing.
+# On Python 3.12 and later, sys.monitoring makes coverage almost free.
 coverage: $(DEV)
 	@COVERAGE_CORE=$$($(BIN)/python -c 'import sys; print("sysmon" if sys.version_info >= (3, 12) else "ctrace")') \
 		$(PYTEST) --cov --cov-report=term --cov-report=html $(TESTS)
@@ -109,7 +109,7 @@ site: $(DEV)
 
 playground: $(RUNTIME) $(PYODIDE) $(FOR_IT)
 	@$(BIN)/python docs/playground/build.py $(PYODIDE) $(FOR_IT) build/playground
-	@echo "To see it:  $(BIN)/python -m http.server --bind 127.0.0.1 --directory build/playground"
+	@echo "To serve it:  $(BIN)/python -m http.server --bind 127.0.0.1 --directory build/playground"
 
 gallery: $(DEV)
 	$(BIN)/python docs/gallery/make.py
@@ -130,14 +130,14 @@ clean:
 	rm -rf $(VENV) .venv-newest .venv-lowest build dist quorate-out .pytest_cache .mypy_cache .ruff_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-# A virtual environment that has pip is kept as it is; a missing or half-made one is made anew.
+# Keep a virtual environment that has pip, and recreate a missing or incomplete one.
 define make-venv
 	@$(BIN)/python -m pip --version >/dev/null 2>&1 || { \
 		$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { \
-			echo "Quorate needs Python 3.11 or newer, which '$(PYTHON)' is not. Name one: make PYTHON=python3.12" >&2; exit 1; }; \
+			echo "Quorate needs Python 3.11 or newer. Replace '$(PYTHON)', for example: make PYTHON=python3.12" >&2; exit 1; }; \
 		$(PYTHON) -c 'import venv, ensurepip' 2>/dev/null || { \
 			echo "'$(PYTHON)' lacks its venv module. Install it: sudo apt-get install python3-venv" >&2; exit 1; }; \
-		echo "Making $(VENV) ..."; \
+		echo "Creating $(VENV) ..."; \
 		$(PYTHON) -m venv --clear $(VENV); }
 endef
 
@@ -154,7 +154,7 @@ $(DEV): pyproject.toml $(LOCK)
 	@touch $(RUNTIME) $@
 
 $(PYODIDE):
-	@command -v npm >/dev/null || { echo "This needs npm, which has Python for browsers: apt-get install npm" >&2; exit 1; }
+	@command -v npm >/dev/null || { echo "npm is required to download Pyodide: apt-get install npm" >&2; exit 1; }
 	@mkdir -p build
 	@cd build && npm pack --silent $(subst build/pyodide-,pyodide@,$@) >/dev/null && tar -xzf $(notdir $@).tgz
 	@rm $@.tgz && mv build/package $@

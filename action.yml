@@ -1,15 +1,15 @@
 name: Quorate
-description: Check the designs of this project, and write receipts and the drawing of each failure into the summary of the job.
+description: Check the project's models, and add receipts and counterexample diagrams to the job summary.
 branding:
   icon: check-circle
   color: green
 
 inputs:
   suite:
-    description: The suite of checks. Without it, quorate.toml or pyproject.toml.
+    description: The suite file to run. Defaults to quorate.toml or pyproject.toml.
     default: ""
   receipts:
-    description: "Models that get a receipt, a line for each, with their options: orders.py --code tests/test_shop.py"
+    description: "Models to write a receipt for, one per line with options: orders.py --code tests/test_shop.py"
     default: ""
 
 runs:

@@ -1,7 +1,7 @@
 """Measures `quorate chance` on a large model: `python benchmarks/chance.py`.
 
-Rumour mongering among eight nodes with k = 3 has some 400,000 states and 13 M steps. The time includes the search, and
-compiling where the cache has no such model yet.
+Rumor mongering among eight nodes with k = 3 has about 400,000 states and 13 M transitions. The time includes the
+search, and compilation if the model is not cached.
 """
 
 from __future__ import annotations

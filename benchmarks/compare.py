@@ -1,4 +1,4 @@
-"""Start-up time and search throughput, relative to another installation of Quorate. See README.md beside this file."""
+"""Start-up time and search throughput, relative to another installation of Quorate. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def check_seconds(model: str, folder: Path, program: Path) -> float:
 
 
 def search_seconds(large: LargeSearch, cache: Path, counts: set[int], program: Path) -> float:
-    """Return the CPU time of a search in the Python beside `program`, and add its number of states to `counts`."""
+    """Return the CPU time of a search under the interpreter of `program`, and add its number of states to `counts`."""
     arguments = json.dumps([large.model, large.parameters, large.only])
     python = program.with_name("python")
     output = subprocess.check_output([python, "-P", "-c", TIMED_SEARCH, arguments], env=environment(cache))

@@ -1,4 +1,4 @@
-"""The gain of a second core, and the most that more could bring. See README.md beside this file."""
+"""Measures the speedup from a second core, and the upper bound for more cores. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ SEARCHES = (
 
 @cache
 def prepared(number: int) -> Callable[[int], BreadthFirstSearch]:
-    """A maker of searches of every state with so many threads, with optimised code."""
+    """Compile optimized code, and return a function that creates an unreduced search for a given thread count."""
     one = SEARCHES[number]
     model = find_model(one.model)(**one.parameters)
     asked = [prop for prop in model.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)]
@@ -46,8 +46,8 @@ def prepared(number: int) -> Callable[[int], BreadthFirstSearch]:
 
 
 def searched(number: int, threads: int) -> tuple[float, float, float]:
-    """Seconds of a search by the clock; of these the share that one thread spends neither on expanding nor on a larger
-    index, which no other can take; and how many cores were at work."""
+    """Return a search's wall-clock seconds, its serial fraction (time spent neither expanding states nor growing the
+    index), and the average number of busy cores."""
     search, shared = prepared(number)(threads), [0.0]
     batches, grow = search.expander.expand_level, search.store.grow
 
@@ -75,8 +75,8 @@ def searched(number: int, threads: int) -> tuple[float, float, float]:
 
 
 def row(number: int, pool: ProcessPoolExecutor) -> list[str]:
-    """One thread, two, and two searches of one thread at once, which is all that this machine has to give: the least of
-    some turns each."""
+    """Time one thread, two threads, and two concurrent single-threaded searches, which show the machine's limit. Each
+    figure is the best of several rounds."""
     found = defaultdict[str, list[tuple[float, float, float]]](list)
     for _ in range(TURNS):
         found["one"].append(searched(number, 1))
@@ -94,7 +94,7 @@ def main() -> None:
     gains = "times as fast", "the machine gives", "cores at work", "not parallel", "16 cores at most"
     table = Table("model", "properties", "one thread, s", "two, s", *gains, box=None)
     with ProcessPoolExecutor(2) as pool:
-        # its processes begin before any thread does
+        # Start the worker processes before any thread exists.
         list(pool.map(time.sleep, [0.1] * 2))
         for number in range(len(SEARCHES)):
             table.add_row(*row(number, pool))

@@ -1,5 +1,4 @@
-"""The costs of a search beside its time: memory, and noting which conditions were true. See README.md beside this
-file."""
+"""Measures a search's memory use and the overhead of condition coverage. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -25,16 +24,16 @@ TURNS = 5
 
 
 def memory(table: Table, cache: Path) -> None:
-    """Measure the peak of the process, less that of a command that stops at once."""
+    """Measure peak memory, minus the peak of a command that exits immediately."""
     for search in BY_HAND.values():
-        # the first has to compile
+        # The first run includes compilation.
         *_, run = (command(*search.arguments, "--threads", "1", cache=cache) for _ in range(2))
         more = run.peak - command(*search.arguments, "--max-states", "10", cache=cache).peak
         table.add_row(search.model, "bytes a state", f"{more / run.report['states']['distinct']:.1f}")
 
 
 def observing(table: Table) -> None:
-    """Measure the price of noting which conditions were ever true and false: searches with and without, in turn."""
+    """Measure the overhead of condition coverage by alternating searches with and without it."""
     cases = {
         "two-phase-commit, 8": TwoPhaseCommit(resource_managers=8),
         "paxos, 2 values, ballots 0..2": Paxos(ballots=3),

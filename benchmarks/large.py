@@ -1,8 +1,8 @@
-"""Searches that do not fit into memory: two-phase commit, every state of it, with the levels in files.
+"""Measures external-memory search on two-phase commit without symmetry reduction.
 
     python benchmarks/large.py [--folder DIR] [--kill SECONDS] [PARTICIPANTS ...]
 
-See README.md beside this file.
+See benchmarks/README.md.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ MEMORY = "2GB"
 
 @contextmanager
 def watched(folder: Path) -> Iterator[list[int]]:
-    """The bytes that a folder takes, twice a second."""
+    """Sample a folder's size in bytes twice a second."""
     sizes, ended = [0], threading.Event()
 
     def watch() -> None:
@@ -53,7 +53,7 @@ def watched(folder: Path) -> Iterator[list[int]]:
 
 
 def run(command: list[str | Path], kill: float | None) -> tuple[dict | None, os.struct_rusage]:
-    """The report of a command, None if it was killed after so many seconds, and what it used."""
+    """Return a command's report (None if it was killed after `kill` seconds) and its resource usage."""
     with tempfile.TemporaryFile() as output:
         process = subprocess.Popen(command, stdout=output)
         timer = threading.Timer(kill or threading.TIMEOUT_MAX, process.kill)
@@ -69,7 +69,7 @@ def run(command: list[str | Path], kill: float | None) -> tuple[dict | None, os.
 
 
 def search(participants: int, folder: Path, kill: float | None) -> list[str]:
-    """A row of the table. With `kill` the search is killed every so many seconds, and resumed."""
+    """Return one table row. With `kill`, the search is killed and resumed at that interval in seconds."""
     command = [QUORATE, "check", "two-phase-commit", "-p", f"resource_managers={participants}", "--only", "consistent"]
     command += ["--no-symmetry", "--no-z3", "--max-memory", MEMORY, "--store", folder, "--resume", "--format", "json"]
     began, uses, report = time.perf_counter(), [], None

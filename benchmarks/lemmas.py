@@ -1,6 +1,6 @@
-"""Proves protocols for any number of nodes from models without lemmas: `python benchmarks/lemmas.py [NAME...]`.
+"""Measures invariant inference for any number of nodes: `python benchmarks/lemmas.py [NAME...]`.
 
-Seconds are those of all processors together, with the processes that ask z3.
+Times are total CPU seconds, including the z3 worker processes.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Measures what temporal properties cost after a search: `python benchmarks/liveness.py`.
+"""Measures the cost of checking temporal properties after a search: `python benchmarks/liveness.py`.
 
-Six dials of ten positions make 1 M states; ten steps leave each, so there are 10 M edges. Each row is a process of its
-own, with the best of three runs; one without the property tells what memory the search alone takes. The time of a
-violated property includes its lasso, and the search for the fairness that would rule it out.
+Six dials with ten positions give 1 M states, each with ten successors, so there are 10 M edges. Each row is the best of
+three runs in a separate process; a run without the property gives the memory baseline. The time for a violated property
+includes building the lasso and searching for a fairness assumption that would exclude it.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ RUNS = 3
 
 
 class Dials(Model):
-    """Each dial can be turned on; four of them back too. Turning is fair, for each dial or not at all."""
+    """Every dial turns forward, and four also turn back. Turning forward is weakly fair for each dial."""
 
     Dial = Int(0, DIALS - 1)
     at_position = Map(Dial, Int(0, 9), init=0)
@@ -49,7 +49,7 @@ class Dials(Model):
 
 
 class StrongDials(Dials):
-    """The same with strong fairness."""
+    """The `Dials` model with strong fairness."""
 
     @action(d=Dials.Dial, fair="strong", fair_per=("d",))
     def turn(self, d):
@@ -58,7 +58,7 @@ class StrongDials(Dials):
 
 @invariant
 def in_range(m):
-    """Something for the search to look at."""
+    """A trivial invariant for the search to evaluate."""
     return all(0 <= m.at_position[d] <= 9 for d in m.Dial)
 
 
@@ -70,7 +70,7 @@ def first_moves(m):
 
 @always_eventually
 def all_zero_again(m):
-    """Does not hold: the loop goes through all fair steps."""
+    """Violated by a cycle that includes every fair action."""
     return all(m.at_position[d] == 0 for d in m.Dial)
 
 
@@ -93,12 +93,12 @@ def back(m):
 
 
 def at_one(m):
-    """A premise."""
+    """The premise of the leads-to property."""
     return m.at_position[DIALS - 1] == 1
 
 
 def at_two(m):
-    """A goal."""
+    """The goal of the leads-to property."""
     return m.at_position[DIALS - 1] == 2
 
 
@@ -107,10 +107,10 @@ EACH = {prop.name: prop for prop in (first_moves, all_zero_again, last_moves, se
 
 
 def measure(model: type[Model], names: list[str]) -> None:
-    """Check in this process and print what it took, as JSON."""
+    """Run the check in this process and print its cost as JSON."""
     chosen = [EACH[name] for name in names]
     measured = type(model.__name__, (model,), {"properties": [in_range, *chosen], "__module__": __name__})
-    check(measured())  # compiles
+    check(measured())  # Warm up the compilation cache.
     results = [check(measured()) for _ in range(RUNS)]
     result = results[0]
     print(
@@ -128,7 +128,7 @@ def measure(model: type[Model], names: list[str]) -> None:
 
 
 def run(model: str, names: list[str]) -> dict[str, object]:
-    """Measure in a process of its own."""
+    """Run `measure` in a separate process."""
     command = [sys.executable, __file__, model, ",".join(names)]
     return json.loads(subprocess.run(command, check=True, capture_output=True, text=True).stdout)
 

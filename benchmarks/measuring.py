@@ -1,4 +1,4 @@
-"""Shared by the benchmarks: commands that are measured from outside, and the large searches."""
+"""Shared benchmark helpers: subprocess measurement and the definitions of the large searches."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ RAFT_SAFETY = ("election_safety", "log_matching", "leader_completeness", "state_
 
 @dataclass(frozen=True)
 class LargeSearch:
-    """A shipped model at some parameters with some properties; with all of states and steps, if none is named."""
+    """A shipped model with parameters and properties. By default, all state and step invariants are checked."""
 
     model: str
     parameters: Mapping[str, int]
@@ -32,7 +32,7 @@ class LargeSearch:
 
     @property
     def arguments(self) -> list[str]:
-        """Those of `quorate check`."""
+        """Return the arguments for `quorate check`."""
         values = (part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}"))
         return [self.model, *values, *(part for name in self.only for part in ("--only", name)), "--no-z3"]
 
@@ -43,12 +43,12 @@ BY_HAND = {
     "raft": LargeSearch("raft", {}, RAFT_SAFETY),
     "raft_tla": LargeSearch("raft-tla", {"max_messages": 2}, RAFT_SAFETY),
 }
-"""The searches that the programs in `by_hand/` make, too, by the names of their files."""
+"""The searches that the programs in `by_hand/` also implement, keyed by file name."""
 
 
 @dataclass(frozen=True)
 class Run:
-    """One run of the command: wall-clock and processor seconds, peak bytes of the process, its JSON report."""
+    """One run of the command: wall-clock and CPU seconds, peak memory in bytes, and the JSON report."""
 
     wall: float
     processor: float
@@ -57,13 +57,13 @@ class Run:
 
 
 def environment(cache: Path) -> dict[str, str]:
-    """That of a command with a cache of its own, in a Python that keeps what it compiles, as an installed one does."""
+    """Return an environment with a private cache and with bytecode caching enabled, as in a normal installation."""
     return {**os.environ, "XDG_CACHE_HOME": str(cache), "PYTHONDONTWRITEBYTECODE": ""}
 
 
 def command(*arguments: str, cache: Path, every_state: bool = True) -> Run:
-    """Run `quorate check` and measure it from outside. It looks at every state, as the others do, or at one of those
-    that differ only in which node is which, as it does by default."""
+    """Run and measure `quorate check` in a subprocess. `every_state` disables symmetry reduction, for comparison with
+    tools that lack it."""
     options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
     with tempfile.TemporaryFile() as output:
         began = time.perf_counter()
@@ -78,7 +78,7 @@ def command(*arguments: str, cache: Path, every_state: bool = True) -> Run:
 
 
 def processor_seconds(*arguments: str | Path) -> tuple[float, str]:
-    """Processor time of a program, and what it prints."""
+    """Return a program's CPU time and output."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     output = subprocess.run(arguments, check=True, capture_output=True, text=True).stdout
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -86,7 +86,7 @@ def processor_seconds(*arguments: str | Path) -> tuple[float, str]:
 
 
 def again(measure: Callable[[], T]) -> T:
-    """Measure twice in a row, and keep the second: then the system has memory at hand. A virtual machine may first have
-    to get it from its host, which takes up to a second."""
+    """Measure twice and return the second result. The first run warms up memory, which a virtual machine can take up to
+    a second to obtain from its host."""
     measure()
     return measure()

@@ -1,11 +1,11 @@
-"""Mends the shipped broken variants: `python benchmarks/mending.py RESULTS [VARIANT …]`, as Markdown.
+"""Repairs the shipped broken variants and prints Markdown: `python benchmarks/mending.py RESULTS [VARIANT …]`.
 
-`benchmarks/repaired-variants.md` is what it prints for all of them. What was measured stands in the file RESULTS, a
-line each; a variant that is there is measured again only if it is named. `--table` measures none.
+`benchmarks/repaired-variants.md` is the output for all variants. The file RESULTS stores one measurement per line. A
+stored variant is measured again only if it is named, and `--table` measures nothing.
 
-Each is a model of its own here: the sound text that it breaks is in no class that it builds on, but for methods that it
-calls by `super()`. It is mended at the parameters at which its bug shows. Then each proposal is compared with the
-unbroken text: do both reach the same states by the same steps?
+Each variant is isolated: the correct methods that it overrides are removed from its base classes, unless it calls them
+through `super()`. It is repaired at the parameters that expose its bug. Each proposed repair is then compared with the
+correct model, to see whether both have the same states and transitions.
 """
 
 from __future__ import annotations
@@ -46,8 +46,8 @@ itself does not satisfy the variant's properties, so that a matching proposal wo
 
 
 def alone(variant: type[Model]) -> type[Model]:
-    """The variant built on classes that lack what it overrides, unless it needs that. Transactions are looked at one by
-    one, so that nothing of a sound one helps."""
+    """Rebuild a variant on base classes without the members that it overrides and does not need. Transactions are
+    handled individually, so that the repair cannot borrow from a correct one."""
     if variant._has_database:
         return variant
     functions = [getattr(variant.lookup(name), "body", variant.lookup(name)) for name in names_used_by_actions(variant)]
@@ -62,7 +62,7 @@ def alone(variant: type[Model]) -> type[Model]:
 
 
 def unbroken(variant: type[Model], model: type[Model], point: dict[str, Any]) -> Model:
-    """A variant, given as the `model` that is mended, with what it overrides as the sound protocol has it."""
+    """Return `model`, the variant under repair, with its overrides restored to the correct protocol's definitions."""
     sound = _base_model(variant)
     assert sound is not None
     if variant._has_database:
@@ -75,7 +75,7 @@ def unbroken(variant: type[Model], model: type[Model], point: dict[str, Any]) ->
 
 
 def mended(spec: str) -> dict[str, Any]:
-    """What becomes of one variant: `place` is that of the proposal that does what the unbroken text does."""
+    """Repair one variant. In the result, `place` is the rank of the proposal equivalent to the correct model."""
     variant = find_model(spec)
     assert variant.expected is not None
     point = dict(variant.expected.found_at)
@@ -93,7 +93,7 @@ def mended(spec: str) -> dict[str, Any]:
         known = check(sound, max_time=30, z3_time=0)
         row["keeps"] = known.exit_code in (Exit.HOLDS, Exit.INCONCLUSIVE)
     except QuorateError:
-        # such as quorums for another number of nodes
+        # For example, quorums for a different number of nodes.
         return row
     for place, one in enumerate(result.changes, 1):
         if row["keeps"] and one.states != known.states.distinct:
@@ -107,14 +107,14 @@ def mended(spec: str) -> dict[str, Any]:
 
 
 def table_row(one: dict[str, Any]) -> str:
-    """The line of a variant in the table."""
+    """Return a variant's table row."""
     first = one["proposals"][0].replace("|", "\\|") if one["proposals"] else f"– {one['why_not']}"
     place = one["place"] or ("" if one["keeps"] else "–")
     return f"| `{one['spec']}` | {one['seconds']:.0f} | {len(one['proposals']) or ''} | {place} | {first} |"
 
 
 def table(rows: list[dict[str, Any]]) -> str:
-    """The page."""
+    """Return the Markdown page."""
     found = [one for one in rows if one["proposals"]]
     among = [one for one in found if one["place"] is not None and one["place"] <= 3]
     possible = [one for one in found if one["keeps"]]
@@ -134,7 +134,7 @@ def table(rows: list[dict[str, Any]]) -> str:
 
 
 def main(results: str, *specs: str) -> None:
-    """Measure, and print the page. Each variant has a process of its own, one after the other."""
+    """Measure each variant sequentially in a separate process, and print the page."""
     file = Path(results)
     lines = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
     known = {one["spec"]: one for one in map(json.loads, lines)}

@@ -1,8 +1,8 @@
 """Measures the mutation scores of the shipped models: `python benchmarks/mutation.py [MODEL …]`, as Markdown.
 
-`benchmarks/mutation-scores.md` is what it prints for all models. Of each some mutants are tried, spread over its
-text, at the parameters that its file in `survivors/` names (otherwise its defaults). That file also explains the
-survivors that teach something. `quorate mutate MODEL` tries all.
+`benchmarks/mutation-scores.md` is the output for all models. Each model is tested on a sample of mutants spread over
+its source, at the parameters in its `survivors/` file or else its defaults. That file also explains the instructive
+survivors. `quorate mutate MODEL` tests every mutant.
 """
 
 from __future__ import annotations
@@ -41,13 +41,13 @@ SAMPLE = 15
 
 
 def known_of(name: str) -> AcceptedSurvivors:
-    """The parameters for a model, and the survivors that are explained."""
+    """Load a model's parameters and its explained survivors."""
     path = FOLDER / f"{name}.toml"
     return read_survivors(path) if path.is_file() else AcceptedSurvivors()
 
 
 def judged(name: str, known: AcceptedSurvivors) -> MutationScore:
-    """The score of one model."""
+    """Compute one model's mutation score."""
     given = [f"{parameter}={value}" for parameter, value in known.parameters.items()]
     (point,) = parse_parameters(find_model(name), given).points
     return run_mutation_tests(
@@ -56,7 +56,7 @@ def judged(name: str, known: AcceptedSurvivors) -> MutationScore:
 
 
 def row(score: MutationScore, known: AcceptedSurvivors) -> str:
-    """The line of a model in the table."""
+    """Return a model's table row."""
     share = "" if score.kill_ratio is None else f"{100 * score.kill_ratio:.0f} %"
     counts = ", ".join(f"{score.count(fate)} {fate}" for fate in FATES if score.count(fate))
     left_out = f", {score.skipped} not tried" if score.skipped else ""

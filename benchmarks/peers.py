@@ -1,4 +1,4 @@
-"""One thread of Quorate beside hand-written C++ and SPIN, where those are installed. See README.md beside this file."""
+"""Compares single-threaded Quorate with hand-written C++ and SPIN, if installed. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from rich.table import Table
 
 TURNS, TURNS_OF_SPIN = 7, 2
 LEAST_SECONDS = 0.05
-"""A shorter search cannot be told from the start of the command."""
+"""Shorter searches are indistinguishable from start-up time."""
 
 
 def compiled_by_hand(name: str, folder: Path) -> Path | None:
-    """A hand-written search as a program; None without g++."""
+    """Compile a hand-written search. Return None if g++ is missing."""
     if shutil.which("g++") is None:
         return None
     subprocess.run(["g++", "-O3", "-march=native", "-o", folder / name, HERE / "by_hand" / f"{name}.cpp"], check=True)
@@ -27,7 +27,7 @@ def compiled_by_hand(name: str, folder: Path) -> Path | None:
 
 
 def compiled_by_spin(name: str, folder: Path) -> Path | None:
-    """A Promela model as a program that searches it; None without SPIN, or without such a model."""
+    """Compile a Promela model into a verifier. Return None if SPIN or the model is missing."""
     model = HERE / "by_hand" / f"{name}.pml"
     if shutil.which("spin") is None or not model.exists():
         return None
@@ -38,8 +38,8 @@ def compiled_by_spin(name: str, folder: Path) -> Path | None:
 
 
 def row(name: str, folder: Path) -> list[str]:
-    """Processor time of each program, in turn, the least of each. That of a command that stops at once is taken off
-    Quorate's, since the others have no interpreter to start. All must count the same states."""
+    """Run the programs alternately and report each one's minimum CPU time. Quorate's start-up time is subtracted,
+    because the others start no interpreter. All must report the same state count."""
     check = partial(command, *BY_HAND[name].arguments, "--threads", "1", cache=folder)
     by_hand, pan = compiled_by_hand(name, folder), compiled_by_spin(name, folder)
     seconds = defaultdict[str, list[float]](list)

@@ -1,4 +1,4 @@
-"""Measure how long proofs take, in seconds of wall clock: `python benchmarks/proofs.py`.
+"""Measure how long proofs take, in wall-clock seconds: `python benchmarks/proofs.py`.
 
 With `--against OTHER/bin/quorate [MODEL ...]` it compares the CPU time of `quorate prove` with another installation's.
 """

@@ -1,8 +1,8 @@
-"""How fast the search runtime is by itself: Lamport's two-phase commit with a kernel written by hand.
+"""Measures the search runtime in isolation, on Lamport's two-phase commit with a hand-written kernel.
 
 `python benchmarks/prototype_search.py 9` explores TLA+ `TwoPhase` (Gray & Lamport, "Consensus on Transaction Commit",
 2006) with 9 participants, keeps parents, checks consistency on each new state, and prints the rate. The options vary
-what a compiler of models may choose: the order of the loops, the size of a block, the words of a state, unrolling.
+the choices open to a model compiler: loop order, block size, words per state, and unrolling.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from quorate.search.recent_state_cache import RecentStateCache
 from quorate.search.visited_set import VisitedSet
 from quorate.search.visited_set_codegen import emit_visited_set
 
-# Distinct states, generated states, depth: by TLC 1.8 on the TLA+ text.
+# Distinct states, generated states and depth, as reported by TLC 1.8 for the TLA+ specification.
 KNOWN = {
     3: (288, 1_146, 11),
     5: (8_832, 58_146, 17),
@@ -35,13 +35,13 @@ INIT, TM_COMMITTED, TM_ABORTED = range(3)  # the transaction manager, two bits
 
 @dataclass(frozen=True)
 class Layout:
-    """Where the fields of a state lie in its first word, for n participants: 4 n + 4 bits."""
+    """The bit offsets of the fields in a state's first word, which uses 4 n + 4 bits for n participants."""
 
     n: int
 
     @property
     def manager(self) -> int:
-        """The state of the transaction manager, behind two bits for each participant."""
+        """The transaction manager's state, which follows two bits for each participant."""
         return 2 * self.n
 
     @property
@@ -56,34 +56,34 @@ class Layout:
 
     @property
     def commit(self) -> int:
-        """Whether `Commit` has been sent."""
+        """The bit that records a sent `Commit`."""
         return 4 * self.n + 2
 
     @property
     def abort(self) -> int:
-        """Whether `Abort` has been sent."""
+        """The bit that records a sent `Abort`."""
         return 4 * self.n + 3
 
 
 def field(b: LLVMBuilder, state: Value, place: Value, width: int) -> Value:
-    """The `width` bits at `place`."""
+    """Extract the `width` bits at offset `place`."""
     return b.and_(b.lshr(state, place), i64((1 << width) - 1))
 
 
 def with_field(b: LLVMBuilder, state: Value, place: Value, value: int) -> Value:
-    """The state with the two bits at `place` replaced."""
+    """Return the state with the two bits at offset `place` replaced."""
     cleared = b.and_(state, b.not_(b.shl(i64(3), place)))
     return b.or_(cleared, b.shl(i64(value), place))
 
 
 def with_bit(b: LLVMBuilder, state: Value, place: Value) -> Value:
-    """The state with the bit at `place` set."""
+    """Return the state with the bit at offset `place` set."""
     return b.or_(state, b.shl(i64(1), place))
 
 
 @dataclass(frozen=True)
 class Action:
-    """A guard (one bit) and an effect (the successor's word), both of a state and a participant."""
+    """A guard (one bit) and an effect (the successor's word), both functions of a state and a participant."""
 
     name: str
     guard: Callable[[LLVMBuilder, Value, Value], Value]
@@ -92,7 +92,7 @@ class Action:
 
 
 def two_phase(layout: Layout) -> list[Action]:
-    """The actions in the order of the TLA+ text."""
+    """Return the actions in the order of the TLA+ specification."""
     everyone = (1 << layout.n) - 1
 
     def own(b: LLVMBuilder, r: Value) -> Value:
@@ -169,7 +169,7 @@ def emit_step(module: Module, number: int, action: Action, n: int, words: int) -
         first = action.effect(b, word, r)
         at = position.get()
         for k in range(words):
-            # further words vary with the first, so that they cost what words of a real model cost
+            # Derive the extra words from the first, so that they cost as much as in a real model.
             b.store_at(successors, b.add(b.mul(at, i64(words)), i64(k)), b.xor(first, i64(k)))
         b.store_at(origins, at, b.or_(origin, i64(number << 32)))
         position.add(i64(1))
@@ -204,7 +204,7 @@ def emit_expand(module: Module, layout: Layout, words: int, strip: int) -> None:
 
 
 def emit_consistent(module: Module, layout: Layout, words: int) -> None:
-    """`consistent(store, first, stop) -> id`: the first state where one has committed and one aborted, or -1."""
+    """`consistent(store, first, stop) -> id`: the first state with both a commit and an abort, or -1."""
     b, (store, first, stop) = begin_function(module, "consistent", I64, store=POINTER, first=I64, stop=I64)
     with b.for_range(first, stop) as number:
         state = b.load_at(store, b.mul(number, i64(words)))
@@ -220,7 +220,7 @@ def emit_consistent(module: Module, layout: Layout, words: int) -> None:
 
 
 def compile_kernel(n: int, words: int, strip: int, unroll: bool) -> CompiledModule:
-    """The kernel and the search functions, compiled afresh."""
+    """Compile the kernel and the search functions without a cache."""
     module, layout = Module(), Layout(n)
     emit_visited_set(module, words)
     emit_expand(module, layout, words, strip)
@@ -229,7 +229,7 @@ def compile_kernel(n: int, words: int, strip: int, unroll: bool) -> CompiledModu
 
 
 def explore(code: CompiledModule, n: int, words: int, block: int) -> tuple[int, int, int, int]:
-    """Explore breadth-first. Returns distinct and generated states, depth, and the peak of memory in bytes."""
+    """Search breadth-first. Return the distinct and generated state counts, the depth, and peak memory in bytes."""
     i64_, address = ctypes.c_int64, ctypes.c_void_p
     expand = code.function("expand", i64_, [address, i64_, i64_, address, address])
     consistent = code.function("consistent", i64_, [address, i64_, i64_])
@@ -269,7 +269,7 @@ def explore(code: CompiledModule, n: int, words: int, block: int) -> tuple[int, 
 
 
 def main() -> None:
-    """Run as the options say and print one line for each run."""
+    """Parse the options and print one line for each run."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("participants", type=int, nargs="?", default=9, choices=sorted(KNOWN))
     parser.add_argument("--block", type=int, default=4096, help="states expanded before their successors are absorbed")

@@ -1,8 +1,8 @@
-"""Measures how fast a model follows real code: `python benchmarks/real_code.py`.
+"""Measures the throughput of the conformance monitor: `python benchmarks/real_code.py`.
 
-The events are those of random runs of the model, each of which the judge has never seen. *Again* is the same program
-run once more, as schedules do it: what was asked before is known. A program whose states are always new has no use for
-that. Processor time, the best of five runs.
+The events come from random executions of the model that the monitor has not seen. *Again* replays the same executions,
+as schedule exploration does, and so hits the monitor's cache; a program whose states are always new does not benefit.
+Times are CPU time, the best of five runs.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ MODELS = [
 
 
 def runs_of(model: Model, seed: int) -> list[list[Said]]:
-    """Runs of a model, with as many steps together as are wanted; each ends where nothing more can happen."""
+    """Generate executions up to the required total number of steps. Each ends when no action is enabled."""
     chosen, runs, left = random.Random(seed), list[list[Said]](), STEPS
     while left > 0:
         state, said = model.initial_states()[0], list[Said]()
@@ -49,7 +49,7 @@ def runs_of(model: Model, seed: int) -> list[list[Said]]:
 
 
 def seconds(rules: MonitorAutomaton, runs: list[list[Said]]) -> float:
-    """The processor time that the model takes to follow them."""
+    """Return the CPU time that the monitor takes to check the executions."""
     began = time.process_time()
     for said in runs:
         judge = RuntimeMonitor(rules)

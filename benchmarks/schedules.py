@@ -1,7 +1,7 @@
-"""Measures how fast schedules run, beside those of an earlier commit: `python benchmarks/schedules.py COMMIT`.
+"""Compares the speed of schedule exploration with an earlier commit: `python benchmarks/schedules.py COMMIT`.
 
-The programs have no threads. Each runs in a process of its own, old and new in turn, and what is told is the ratio of
-processor time: above 1 the new one is quicker.
+The programs use no threads. Each runs in a separate process, alternating between the old and new code. The result is
+the ratio of CPU times; above 1, the new code is faster.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ async def program():
 
 
 def seconds(checker: Path, program: str) -> float:
-    """The processor time of 900 runs with the checker in a folder."""
+    """Return the CPU time of 900 runs with the checker in the given folder."""
     environment = {**os.environ, "PYTHONPATH": str(checker)}
     command = [sys.executable, "-c", BEGINNING + program + END]
     return float(subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout)

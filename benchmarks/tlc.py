@@ -1,8 +1,8 @@
-"""Two-phase commit beside TLC, the checker of TLA+: `TLA2TOOLS=tla2tools.jar python benchmarks/tlc.py`, as Markdown.
+"""Compares Quorate with TLC on two-phase commit, as Markdown: `TLA2TOOLS=tla2tools.jar python benchmarks/tlc.py`.
 
-`two_phase_commit.tla` has the same states and steps; `quorate diff two_phase_commit.tla two-phase-commit` says so. Both
-use one thread, look at every state and check one invariant. Each time is that of the processor, the best of three, and
-that of a tiny configuration is taken off: the starts of Java and Python are no search.
+`quorate diff two_phase_commit.tla two-phase-commit` confirms that both models have the same states and transitions.
+Both tools use one thread, no symmetry reduction and one invariant. Each figure is the best CPU time of three runs,
+minus the time for a tiny configuration, which removes Java and Python start-up.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ MODEL = ["two-phase-commit", "--only", "consistent", "--threads", "1", "--no-z3"
 
 
 def by_tlc(jar: str, managers: int, folder: Path) -> tuple[float, int]:
-    """Processor seconds of TLC, and the states that it finds."""
+    """Return TLC's CPU seconds and state count."""
     names = ", ".join(f"rm{number}" for number in range(managers))
     configuration = folder / f"{managers}.cfg"
     configuration.write_text(f"SPECIFICATION Spec\nINVARIANT Consistent\nCONSTANT RM = {{{names}}}\n")
@@ -34,7 +34,7 @@ def by_tlc(jar: str, managers: int, folder: Path) -> tuple[float, int]:
 
 
 def by_quorate(managers: int, cache: Path) -> tuple[float, int]:
-    """The same of Quorate."""
+    """Return Quorate's CPU seconds and state count."""
     run = command(*MODEL, "-p", f"resource_managers={managers}", cache=cache)
     return run.processor, run.report["states"]["distinct"]
 

@@ -1,5 +1,4 @@
-"""The time of a whole command: of a model that was checked before, and after an edit. See README.md beside this
-file."""
+"""Measures end-to-end command latency, with a warm cache and after editing the model. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -26,21 +25,21 @@ CHECKS = (
 
 
 def seconds(*arguments: str | Path, folder: Path) -> float:
-    """Those of a command by the clock."""
+    """Return a command's wall-clock seconds."""
     began = time.perf_counter()
     subprocess.run(arguments, cwd=folder, env=environment(folder), stdout=subprocess.DEVNULL, check=False)
     return time.perf_counter() - began
 
 
 def told(found: list[float]) -> tuple[str, str]:
-    """The least, which others have not disturbed, and the median."""
+    """Format the minimum, which is least affected by other load, and the median."""
     return f"{min(found):.3f}", f"{statistics.median(found):.3f}"
 
 
 def row(arguments: tuple[str, ...], folder: Path) -> list[str]:
-    """An edit leaves of the cache what is not made of the model: the code that all with as wide states share."""
+    """Time one command. An edit is simulated by keeping only the cached code shared by models of equal state width."""
     check, cache = (QUORATE, "check", *arguments), folder / "quorate"
-    # a search that ends at once has only that code optimised
+    # A search that ends immediately optimizes only the shared code.
     seconds(*check[:3], "--max-states", "10", folder=folder)
     shared = set(cache.glob("*.object")) - set(cache.glob("*.quick.object"))
     unchanged = [seconds(*check, folder=folder) for _ in range(TURNS)]

@@ -1,4 +1,4 @@
-"""The speed of random walks: steps in a second of processor time on one thread, compiled before. `python walks.py`."""
+"""Measures random walks in steps per CPU second on one thread, excluding compilation: `python walks.py`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def main() -> None:
     print(f"{'model':<18} {'words a state':>13} {'steps':>12} {'steps/s':>10}")
     for name in MODELS:
         model = find_model(name)()
-        # long enough for optimised code, which is kept
+        # Run long enough to compile and cache optimized code.
         simulate(model, seed=1, walks=WALKS, threads=1)
         began = time.process_time()
         walks = simulate(model, seed=2, walks=WALKS, threads=1).walks

@@ -1,4 +1,4 @@
-"""How the documentation becomes a site: `make site`."""
+"""Sphinx configuration for `make site`."""
 
 import sys
 from pathlib import Path
@@ -11,6 +11,6 @@ html_title = "Quorate"
 html_theme = "furo"
 extensions = ["myst_parser", "from_code"]
 myst_heading_anchors = 3
-# for those who change Quorate itself: they read them in the repository
+# Contributor documentation is read in the repository, not on the site.
 exclude_patterns = ["architecture.md", "decisions", "warts.md"]
 html_copy_source = False

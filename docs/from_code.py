@@ -1,4 +1,4 @@
-"""What the site takes from the code: its pages of the commands and of the Python functions get their text here."""
+"""Sphinx extension that generates the command-line and Python API references from the code."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ RESULTS = (CheckResult, ProofResult, Trace, Step, ChanceResult, Answer, Estimate
 
 
 def commands() -> str:
-    """The help of each command."""
+    """Return the help text of every command."""
     parts = []
     for name in (name for named in COMMAND_GROUPS.values() for name in named):
         page = TextPage.in_memory(88)
@@ -41,7 +41,7 @@ def commands() -> str:
 
 
 def python() -> str:
-    """The functions, and what they return."""
+    """Return the reference for the public functions and their result types."""
     parts = []
     for title, names in FUNCTIONS.items():
         parts += [f"\n## {title}\n", *(_described(getattr(quorate, name), name) for name in names)]
@@ -54,7 +54,7 @@ def python() -> str:
 
 
 def _described(what: Any, name: str, level: str = "###") -> str:
-    """A function or a class: how it is declared, and its docstring."""
+    """Return the signature and docstring of a function or class."""
     source = textwrap.dedent(inspect.getsource(what))
     [node] = ast.parse(source).body
     assert isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef)
@@ -76,13 +76,13 @@ PAGES = {"reference/commands": commands, "reference/python": python}
 def _complete(app: Sphinx, name: str, text: list[str]) -> None:
     if name in PAGES:
         text[0] += PAGES[name]()
-    # `make site` puts that page into the site if it has been built
+    # `make site` copies the playground into the site if it has been built.
     if name in in_browser.PAGES and PLAYGROUND.exists():
         text[0] = in_browser.PAGES[name](text[0])
 
 
 def _for_agents(app: Sphinx, error: Exception | None) -> None:
-    """Write llms.txt, in which language models look for the pages of a site: all that the menu has."""
+    """Write llms.txt, an index of the pages in the site's navigation for language models."""
     if error is not None:
         return
     lines = [f"# {app.config.project}\n", f"> {SUMMARY}\n", "## Pages\n"]
@@ -95,7 +95,7 @@ def _for_agents(app: Sphinx, error: Exception | None) -> None:
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
-    """Called by Sphinx."""
+    """Register the extension with Sphinx."""
     app.connect("source-read", _complete)
     app.connect("build-finished", _for_agents)
     return {"parallel_read_safe": True}

@@ -1,4 +1,4 @@
-"""Links from the documentation to the page on which Quorate runs in a browser, each with a model in its address."""
+"""Adds playground links to the documentation, each with a model encoded in its URL."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
 
 ROW = re.compile(r"^\| \[`([\w-]+):(\w+)`\]\([^)]*\)", re.MULTILINE)
-"""The beginning of a row of the gallery: a shipped model, and its broken variant."""
+"""The start of a gallery row: a shipped model and its broken variant."""
 
 
 def link(text: str, words: str, folder: str = "") -> str:
-    """A link with a model in it, as HTML; `folder` leads to the top of the site.
+    """Return an HTML link that embeds a model. `folder` is the relative path to the site root.
 
-    The address is made as the button *Share* makes it. A web host is never told what stands behind its `#`.
+    The URL has the format of the *Share* button. The model is in the fragment, which is never sent to the web host.
     """
     packer = zlib.compressobj(9, wbits=-15)
     packed = base64.urlsafe_b64encode(packer.compress(text.encode()) + packer.flush()).decode().rstrip("=")
@@ -31,7 +31,7 @@ def link(text: str, words: str, folder: str = "") -> str:
 
 
 def tutorial(text: str) -> str:
-    """A page with a link after each check of `jobs.py`, to the model as its reader has it by then."""
+    """Add a link after each check of `jobs.py`, with the model as it is at that point in the page."""
     files: dict[str, str] = {}
     shown, done = "", 0
     for block in BLOCK.finditer(text):
@@ -43,14 +43,14 @@ def tutorial(text: str) -> str:
 
 
 def gallery(text: str) -> str:
-    """The gallery with a link to each broken variant, which is checked where its bug shows."""
+    """Add a link to each broken variant in the gallery, at the parameters that expose its bug."""
     return ROW.sub(
         lambda row: f"{row[0]} {link(variant_text(find_model(f'{row[1]}:{row[2]}')), 'try it', '../')}", text
     )
 
 
 def variant_text(variant: type[Model]) -> str:
-    """A broken variant as a file of its own: what it changes in its model, which it imports."""
+    """Return a broken variant as a standalone file that imports its base model."""
     source = inspect.getsource(variant)
     module = vars(sys.modules[variant.__module__])
     used = {node.id for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Name)} & set(module)
@@ -64,7 +64,7 @@ def variant_text(variant: type[Model]) -> str:
 
 
 def index(text: str) -> str:
-    """The first page with a link to the job queue."""
+    """Add a link to the job queue model to the front page."""
     before, begin, after = text.partition("Begin with ")
     assert begin
     return f'{before}<a href="playground/index.html">Try it in the browser</a>, or begin with {after}'

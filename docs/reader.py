@@ -1,4 +1,4 @@
-"""A reader at work: what the files hold that a page builds up, block by block."""
+"""Reconstructs the files that a reader builds by following a page's code blocks in order."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ import textwrap
 from collections.abc import MutableMapping
 
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
-"""A fenced block: its language, and its text."""
+"""A fenced code block: its language and its content."""
 
 
 def take_over(files: MutableMapping[str, str], language: str, block: str, page: str) -> None:
-    """Change the files, texts by name, as a reader does for a block. `page` is the text up to there."""
+    """Apply a code block to `files`, a map from names to contents. `page` is the text that precedes the block."""
     if language == "diff":
         gone = "".join(line.removeprefix("-") + "\n" for line in block.splitlines())
         assert gone in files["jobs.py"]
         files["jobs.py"] = files["jobs.py"].replace(gone, "")
     if language == "python":
-        # it belongs into the file that was named last
+        # The block belongs to the most recently named file.
         name = re.findall(r"`(\w+\.py)`", page)[-1]
         text = files.get(name, "")
         if block.startswith('"""'):
@@ -27,7 +27,7 @@ def take_over(files: MutableMapping[str, str], language: str, block: str, page: 
 
 
 def name_of(statement: ast.stmt) -> object:
-    """What a statement defines, or the module that it imports from."""
+    """Return the name that a statement defines, or the module that it imports from."""
     match statement:
         case ast.ImportFrom(module=module):
             return "from", module
@@ -39,15 +39,15 @@ def name_of(statement: ast.stmt) -> object:
 
 
 def lines_of(statement: ast.stmt) -> slice:
-    """Where a statement stands, with its decorators."""
+    """Return a statement's line range, including its decorators."""
     first = min([statement.lineno, *(one.lineno for one in getattr(statement, "decorator_list", []))])
     return slice(first - 1, statement.end_lineno)
 
 
 def edited(text: str, block: str) -> str:
-    """A file after a reader has put a block into it: what has the same name is replaced, the rest is added.
+    """Merge a block into a file: replace definitions with the same name, and add the rest.
 
-    What is indented belongs into the last class of the file.
+    An indented block goes into the file's last class.
     """
     is_inner = block.startswith(" ")
     for new in ast.parse(textwrap.dedent(block)).body:

@@ -1,10 +1,10 @@
-"""The protocol client_server_ae of the collection DuoAI, written anew."""
+"""A reimplementation of the client_server_ae protocol from the DuoAI benchmark suite."""
 
 from quorate import Map, Message, Model, Network, Node, Param, Set, action, init, invariant, receive, require
 
 
 class ClientServer(Model):
-    """A server answers requests; an answer fits some request of its client."""
+    """A server answers requests, and every response matches a request from its client."""
 
     nodes = Param(2, minimum=1, maximum=64)
     requests = Param(2, minimum=1, maximum=64)

@@ -1,10 +1,10 @@
-"""The protocol client_server_db_ae of the collection DuoAI, written anew."""
+"""A reimplementation of the client_server_db_ae protocol from the DuoAI benchmark suite."""
 
 from quorate import Map, Message, Model, Network, Node, Option, Param, Set, action, init, invariant, receive, require
 
 
 class ClientServerDatabase(Model):
-    """As `client_server`, with a database behind the server."""
+    """The `client_server` protocol with a database behind the server."""
 
     nodes = Param(2, minimum=1, maximum=64)
     requests = Param(2, minimum=1, maximum=64)

@@ -1,10 +1,10 @@
-"""The protocols consensus_epr and consensus_forall of the collection DuoAI, written anew."""
+"""A reimplementation of the consensus_epr and consensus_forall protocols from the DuoAI benchmark suite."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Option, Param, Set, action, invariant, receive, require
 
 
 class Consensus(Model):
-    """Nodes ask for votes by messages; who has a majority leads and decides."""
+    """Nodes request votes by message, and a node with a majority becomes leader and decides."""
 
     nodes = Param(3, minimum=1, maximum=64)
     values = Param(2, minimum=1, maximum=64)

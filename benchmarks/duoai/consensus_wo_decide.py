@@ -1,10 +1,10 @@
-"""The protocol consensus_wo_decide of the collection DuoAI, written anew."""
+"""A reimplementation of the consensus_wo_decide protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, Set, action, invariant, receive, require
 
 
 class ConsensusWithoutDecision(Model):
-    """Nodes ask for votes by messages; who has a majority leads."""
+    """Nodes request votes by message, and a node with a majority becomes leader."""
 
     nodes = Param(3, minimum=1, maximum=64)
     majority = nodes // 2 + 1

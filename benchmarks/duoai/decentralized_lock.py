@@ -1,4 +1,4 @@
-"""The protocol decentralized_lock of the collection DuoAI, written anew."""
+"""A reimplementation of the decentralized_lock protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, action, init, invariant, receive, require
 

@@ -1,10 +1,10 @@
-"""The protocol distributed_lock of the collection DuoAI, written anew."""
+"""A reimplementation of the distributed_lock protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Int, Map, Message, Model, Network, Node, Param, action, init, invariant, receive, require
 
 
 class DistributedLock(Model):
-    """A lock is handed on with a growing epoch, over a network that may deliver late and twice."""
+    """Nodes pass a lock with an increasing epoch over a network that may delay and duplicate messages."""
 
     nodes = Param(3, minimum=1, maximum=64)
     epochs = Param(3, minimum=1, maximum=1000)

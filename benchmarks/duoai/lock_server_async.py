@@ -1,4 +1,4 @@
-"""The protocol lock_server_async of the collection DuoAI, written anew."""
+"""A reimplementation of the lock_server_async protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, Set, action, invariant, receive, require
 

@@ -1,10 +1,10 @@
-"""The protocol lock_server_sync of the collection DuoAI, written anew."""
+"""A reimplementation of the lock_server_sync protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Map, Model, Node, Param, Set, action, invariant, require
 
 
 class LockServerSync(Model):
-    """Clients connect to servers, each of which takes one at a time."""
+    """Clients connect to servers, and each server accepts one client at a time."""
 
     clients = Param(3, minimum=1, maximum=64)
     servers = Param(2, minimum=1, maximum=64)

@@ -1,10 +1,10 @@
-"""The protocol ring_leader_election of the collection DuoAI, written anew."""
+"""A reimplementation of the ring_leader_election protocol from the DuoAI benchmark suite."""
 
 from quorate import Bool, Int, Map, Message, Model, Network, Node, Param, action, init, invariant, receive, require
 
 
 class RingElection(Model):
-    """Nodes in a ring pass on the highest identity; who gets its own leads."""
+    """Nodes in a ring forward the highest ID, and a node that receives its own ID becomes leader."""
 
     nodes = Param(3, minimum=1, maximum=64)
     names = Param(3, minimum=1, maximum=1000)

@@ -1,4 +1,4 @@
-"""The protocol sharded_key_value_store of the collection DuoAI, written anew."""
+"""A reimplementation of the sharded_key_value_store protocol from the DuoAI benchmark suite."""
 
 from quorate import Map, Message, Model, Network, Node, Option, Param, Set, action, init, invariant, receive, require
 

@@ -1,4 +1,4 @@
-"""The protocol sharded_kv_no_lost_keys of the collection DuoAI, written anew."""
+"""A reimplementation of the sharded_kv_no_lost_keys protocol from the DuoAI benchmark suite."""
 
 from sharded_kv import ShardedStore
 
@@ -6,7 +6,7 @@ from quorate import invariant
 
 
 class NoLostKeys(ShardedStore):
-    """As `sharded_kv`; no key is lost: if nothing is on its way, each key has an owner."""
+    """The `sharded_kv` protocol with the invariant that every key has an owner when no transfer is in transit."""
 
     @invariant
     def none_lost(self):

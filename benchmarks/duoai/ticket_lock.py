@@ -1,4 +1,4 @@
-"""The protocol ticket_lock of the collection DuoAI, written anew."""
+"""A reimplementation of the ticket_lock protocol from the DuoAI benchmark suite."""
 
 from enum import Enum
 
@@ -6,13 +6,13 @@ from quorate import Int, Map, Model, Node, Param, action, invariant, require, wi
 
 
 class Pc(Enum):
-    """Where a thread is."""
+    """A thread's program counter."""
 
     IDLE, WAITING, INSIDE = range(3)
 
 
 class TicketLock(Model):
-    """Threads draw tickets, and enter in their order."""
+    """Threads draw tickets and enter the critical section in ticket order."""
 
     threads = Param(3, minimum=1, maximum=64)
     tickets = Param(5, minimum=1, maximum=1000)

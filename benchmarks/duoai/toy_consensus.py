@@ -1,10 +1,10 @@
-"""The protocols toy_consensus_epr and toy_consensus_forall of the collection DuoAI, written anew."""
+"""A reimplementation of the toy_consensus_epr and toy_consensus_forall protocols from the DuoAI benchmark suite."""
 
 from quorate import Map, Model, Node, Option, Param, Set, action, invariant, require
 
 
 class ToyConsensus(Model):
-    """Everybody votes once, for all to see; a value with a majority is decided."""
+    """Each node casts one globally visible vote, and a value with a majority is decided."""
 
     nodes = Param(3, minimum=1, maximum=64)
     values = Param(2, minimum=1, maximum=64)

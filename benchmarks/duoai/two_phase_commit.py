@@ -1,4 +1,4 @@
-"""The protocol two_phase_commit of the collection DuoAI, written anew."""
+"""A reimplementation of the two_phase_commit protocol from the DuoAI benchmark suite."""
 
 from enum import Enum
 
@@ -6,13 +6,13 @@ from quorate import Bool, Map, Model, Node, Param, Var, action, invariant, requi
 
 
 class Vote(Enum):
-    """What a participant has voted."""
+    """A participant's vote."""
 
     NONE, YES, NO = range(3)
 
 
 class Order(Enum):
-    """What the coordinator has decided."""
+    """The coordinator's decision."""
 
     NONE, COMMIT, ABORT = range(3)
 

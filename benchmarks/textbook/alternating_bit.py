@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: alternating bit."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: alternating bit."""
 
 from quorate import Bool, Bound, Int, Model, Record, Seq, Var, action, invariant, require, within
 

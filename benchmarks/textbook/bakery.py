@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: bakery."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: bakery."""
 
 from enum import Enum
 
@@ -6,13 +6,13 @@ from quorate import Bound, Int, Map, Model, Node, Param, Set, action, invariant,
 
 
 class Step(Enum):
-    """The place of a customer."""
+    """A customer's program counter."""
 
     IDLE, WAITING, INSIDE = range(3)
 
 
 class Bakery(Model):
-    """Lamport's bakery, in which a number is drawn in one step and compared with one other after the other."""
+    """Lamport's bakery algorithm, with a number drawn atomically and compared with the others one at a time."""
 
     customers = Param(3, minimum=1, maximum=64)
     max_number = Bound(4, minimum=1)

@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: barrier."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: barrier."""
 
 from quorate import Bool, Int, Map, Model, Node, Param, action, invariant, require
 
 
 class Barrier(Model):
-    """Workers count how many have arrived, and go on when all have."""
+    """Workers count arrivals and proceed once all have arrived."""
 
     workers = Param(3, minimum=1, maximum=64)
     Worker = Node(workers)

@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: broadcast."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: broadcast."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
 
 
 class Broadcast(Model):
-    """A sender may tell each node something else. Each echoes the first value, and delivers what a majority echoes."""
+    """The sender may equivocate. Each node echoes the first value it receives and delivers a majority's echo."""
 
     nodes = Param(3, minimum=1, maximum=64)
     values = Param(2, minimum=1, maximum=64)

@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: chain."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: chain."""
 
 from quorate import Bound, Map, Model, Node, Param, Seq, action, invariant, require, within
 

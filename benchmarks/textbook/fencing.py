@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: fencing."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: fencing."""
 
 from quorate import (
     Bool,
@@ -20,7 +20,7 @@ from quorate import (
 
 
 class Fencing(Model):
-    """Each lease has a higher token than the last, and the store refuses one below the highest that it has seen."""
+    """Each lease has a higher fencing token than the last, and the store rejects tokens below the highest seen."""
 
     clients = Param(2, minimum=1, maximum=64)
     max_token = Bound(3, minimum=1)

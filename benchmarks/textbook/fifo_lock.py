@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: fifo lock."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: FIFO lock."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, Seq, action, invariant, receive, require
 
 
 class FifoLock(Model):
-    """A lock server with a line of those who wait."""
+    """A lock server with a queue of waiting clients."""
 
     clients = Param(3, minimum=1, maximum=64)
     Client = Node(clients)

@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: german."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: German's protocol."""
 
 from enum import Enum
 
@@ -6,7 +6,7 @@ from quorate import Bool, Map, Model, Node, Param, Set, Var, action, invariant, 
 
 
 class Cache(Enum):
-    """The copy that a client has."""
+    """The state of a client's cache line."""
 
     INVALID, SHARED, EXCLUSIVE = range(3)
 
@@ -18,7 +18,7 @@ class Letter(Enum):
 
 
 class German(Model):
-    """German's cache protocol: a home grants shared or exclusive copies, over three channels to each client."""
+    """German's cache coherence protocol: a home node grants shared or exclusive copies over 3 channels per client."""
 
     clients = Param(3, minimum=1, maximum=64)
     Client = Node(clients)

@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: in order."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: in-order delivery."""
 
 from quorate import Bool, Bound, Int, Map, Model, Node, Param, Seq, action, invariant, require, within
 

@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: learning switch."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: learning switch."""
 
 from quorate import Map, Message, Model, Network, Node, Param, action, invariant, receive, require
 
 
 class LearningSwitch(Model):
-    """Switches flood a packet, and learn from where it came how to reach its source; the routes have no loop of two."""
+    """Switches flood a packet and learn a route back to its source. The routes have no cycle of length two."""
 
     switches = Param(3, minimum=1, maximum=64)
     Switch = Node(switches)

@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: philosophers."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: philosophers."""
 
 from quorate import Bool, Map, Model, Node, Param, action, invariant, require
 

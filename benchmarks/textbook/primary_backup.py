@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: primary backup."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: primary backup."""
 
 from quorate import (
     Bound,

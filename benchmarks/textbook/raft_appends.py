@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: raft appends."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: Raft appends."""
 
 from quorate import (
     Bool,

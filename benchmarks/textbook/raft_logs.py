@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: raft logs."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: Raft logs."""
 
 from quorate import Bool, Bound, Int, Map, Model, Node, Param, Seq, Set, action, invariant, require, within
 

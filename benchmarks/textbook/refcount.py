@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: refcount."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: refcount."""
 
 from quorate import Bool, Int, Map, Model, Node, Param, action, invariant, require
 

@@ -1,4 +1,4 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: register."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: register."""
 
 from quorate import (
     Bool,

@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: ricart agrawala."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: Ricart-Agrawala."""
 
 from quorate import Bool, Map, Model, Node, Param, Set, action, invariant, require
 
 
 class RicartAgrawala(Model):
-    """Who wants the lock asks all others, and each answers unless it holds it or was answered itself."""
+    """A node requests the lock from all peers. A peer replies unless it holds the lock or has the requester's reply."""
 
     nodes = Param(3, minimum=1, maximum=64)
     N = Node(nodes)

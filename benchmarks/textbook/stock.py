@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: stock."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: stock."""
 
 from quorate import Bool, Int, Map, Model, Node, Param, Var, action, invariant, require
 
 
 class Stock(Model):
-    """Shoppers reserve items and buy them or give them back; no more are sold than there were."""
+    """Shoppers reserve items, then buy or release them. Sales never exceed the initial stock."""
 
     shoppers = Param(2, minimum=1, maximum=64)
     items = Param(3, minimum=1, maximum=1000)

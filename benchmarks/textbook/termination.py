@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: termination."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: termination."""
 
 from quorate import Bool, Int, Map, Model, Node, Param, action, invariant, require
 
 
 class Termination(Model):
-    """Dijkstra's token finds out that all nodes of a ring are idle (EWD 840)."""
+    """Dijkstra's token-based termination detection in a ring (EWD 840)."""
 
     nodes = Param(3, minimum=1, maximum=64)
     Place = Node(nodes, symmetric=False)

@@ -1,10 +1,10 @@
-"""A protocol without lemmas, for `benchmarks/lemmas.py`: token ring."""
+"""Invariant inference benchmark for `benchmarks/lemmas.py`: token ring."""
 
 from quorate import Bool, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
 
 
 class TokenRing(Model):
-    """A token goes round a ring, and who has it may work."""
+    """A token circulates in a ring, and only its holder may work."""
 
     nodes = Param(3, minimum=1, maximum=64)
     Place = Node(nodes, symmetric=False)

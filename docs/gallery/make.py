@@ -1,6 +1,6 @@
 """Draws the counterexample of every broken variant, and the table in README.md: `make gallery`.
 
-The tests of the shipped models compare what they find with these pictures, so that an old one is noticed.
+The model tests compare their counterexamples with these diagrams, so a stale diagram fails a test.
 """
 
 from __future__ import annotations
@@ -54,12 +54,12 @@ TAIL = """
 
 
 def picture_name(name: str, variant: type[Model]) -> str:
-    """The file of the picture of a variant."""
+    """Return the file name of a variant's diagram."""
     return f"{name}-{variant.__name__}.svg"
 
 
 def main() -> None:
-    """Make all pictures and the page; what is no longer made is removed."""
+    """Generate all diagrams and the page, and delete obsolete diagrams."""
     rows, made = [], set()
     for name, model in sorted([*load_installed_models(), ("gossip", Convergence)], key=lambda pair: pair[0]):
         for variant in find_variants(model):

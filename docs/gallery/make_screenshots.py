@@ -1,4 +1,4 @@
-"""Takes the pictures of this folder: the report and the explorer, on a desk and on a phone, light and dark.
+"""Takes screenshots of the report and the explorer, at desktop and phone sizes, in light and dark themes.
 
     python docs/gallery/make_screenshots.py
 
@@ -24,11 +24,11 @@ QUORATE = [sys.executable, "-c", "from quorate_reports.cli.main import main; mai
 SIZES = {"1280": {"width": 1280, "height": 900}, "390": {"width": 390, "height": 844}}
 SCHEMES = ("light", "dark")
 PLACE = "?path=0.0.0.1"
-"""In the explorer: after three steps, where the failure is two steps away."""
+"""The explorer position to capture: three steps in, and two steps before the violation."""
 
 
 def main() -> None:
-    """Take all pictures, of the job queue that `quorate new` writes."""
+    """Take all screenshots, using the job queue that `quorate new` generates."""
     program = shutil.which("chromium") or sys.exit("there is no chromium")
     with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=program, args=["--no-sandbox"])
@@ -45,7 +45,7 @@ def main() -> None:
 
 @contextmanager
 def explorer(model: str, folder: str) -> Iterator[str]:
-    """The address of an explorer, while this lasts."""
+    """Run an explorer for the duration of the context, and yield its URL."""
     command = [*QUORATE, "explore", model, "--port", "0"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None
@@ -56,11 +56,11 @@ def explorer(model: str, folder: str) -> Iterator[str]:
 
 
 def take(browser: Browser, address: str, name: str, size: str, scheme: Any) -> None:
-    """Take a picture of what fits the screen."""
+    """Take a screenshot of the viewport."""
     context = browser.new_context(viewport=SIZES[size], color_scheme=scheme, reduced_motion="reduce")
     page = context.new_page()
     page.goto(address)
-    # the check beside the explorer has ended
+    # Wait for the explorer's background check to finish.
     page.locator("[data-running]").wait_for(state="detached")
     page.screenshot(path=HERE / f"{name}.png")
     context.close()

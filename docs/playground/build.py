@@ -1,7 +1,7 @@
-"""Builds the page on which Quorate runs in a browser: `make playground`.
+"""Builds the playground, which runs Quorate in a browser: `make playground`.
 
-The page is a folder of static files for any web host. Python for browsers is Pyodide, an npm package; our own packages,
-and what they need to draw and to write, are taken from the environment that this runs in.
+The output is a folder of static files for any web host. It uses Pyodide, from npm. Quorate's packages and their
+rendering dependencies are copied from the current environment.
 """
 
 from __future__ import annotations
@@ -23,24 +23,24 @@ HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
-"""The other packages that a page needs whole; they are plain Python."""
+"""Pure-Python dependencies that are bundled in full."""
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in ("repair", "mutation", "conformance", "receipt", "disk_search", "suite")),
     *(f"quorate_reports/commands/{name}" for name in ("repair", "mutation", "conformance", "receipt", "suite")),
     "quorate_reports/agents",
 )
-"""The parts that a page in a browser cannot use: code has no threads there, agents have no browser, there are no files
-for what does not fit into memory, and nobody waits for hundreds of searches."""
+"""Modules omitted from the playground: they need threads or a disk, serve coding agents, or run hundreds of searches.
+"""
 
 
 def main(pyodide: Path, compiled: Path, site: Path) -> None:
-    """Build the page into the folder `site`, which is made anew. `pyodide` is the npm package, `compiled` a folder with
-    packages that were compiled for it."""
+    """Build the playground in `site`, replacing its contents. `pyodide` is the npm package, and `compiled` is a folder
+    of packages built for Pyodide."""
     shutil.rmtree(site, ignore_errors=True)
     (site / "pyodide").mkdir(parents=True)
     for name in RUNTIME:
         if name.endswith(".mjs"):
-            # many web hosts have no type for .mjs, and browsers load no module without one
+            # Many web hosts have no MIME type for .mjs, and browsers refuse to load a module without one.
             text = (pyodide / name).read_text(encoding="utf-8").replace(".mjs", ".js")
             (site / "pyodide" / name.replace(".mjs", ".js")).write_text(text, encoding="utf-8")
         else:
@@ -67,14 +67,14 @@ def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:
 
 
 def _measuring() -> list[Path]:
-    """The files of Rich that say how wide a text is. A page needs no other."""
+    """Return the files of Rich that measure text width, the only part that the playground needs."""
     cell_len("界\N{ZERO WIDTH JOINER}")
     loaded = (module for name, module in sys.modules.items() if name.partition(".")[0] == "rich")
     return sorted(Path(inspect.getfile(module)) for module in loaded)
 
 
 def _folder(package: str) -> Path:
-    """Where an installed package lies."""
+    """Return the folder of an installed package."""
     spec = importlib.util.find_spec(package)
     assert spec is not None, package
     assert spec.submodule_search_locations is not None, package
@@ -83,7 +83,7 @@ def _folder(package: str) -> Path:
 
 def _files(folder: Path) -> Iterator[Path]:
     for file in sorted(folder.rglob("*")):
-        # what was compiled for this machine is of no use there
+        # Files compiled for this machine are useless in a browser.
         is_native = file.suffix == ".so" and file.name != "libz3.so"
         if file.is_file() and "__pycache__" not in file.parts and not is_native:
             yield file

@@ -1,4 +1,4 @@
-"""Promises for models of one's own, by name, and for each family of protocols a module with what its models promise."""
+"""Reusable properties. Read `textbook` (templates for any model) first; other modules serve one protocol family."""
 
 from typing import TYPE_CHECKING, Any
 
@@ -49,7 +49,7 @@ __all__ = [
 
 
 def __getattr__(name: str) -> Any:
-    # a model that takes the promises of its family has no use for these, which take as long to load as all of those
+    # Imported lazily: models that use only their family's module should not pay for loading the templates.
     if name in __all__:
         from quorate_invariants import textbook
 

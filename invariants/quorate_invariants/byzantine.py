@@ -1,8 +1,8 @@
-"""What generals agree on though some are traitors (Lamport, Shostak, Pease, "The Byzantine Generals Problem", 1982).
+"""Properties of Byzantine agreement (Lamport, Shostak, Pease, "The Byzantine Generals Problem", 1982).
 
-The model has generals `General` with `decided[i]`, and says by `is_loyal(i)` and `is_commander(i)` who is what. The
-commander's order is `command`; `ordered[i]` is what lieutenant i got from him, `told[i][j]` what lieutenant j told him,
-and at most `traitors` of them are traitors.
+The model provides `General`, `decided[i]`, `is_loyal(i)`, `is_commander(i)` and the commander's order, `command`.
+`ordered[i]` is the order that lieutenant i received, `told[i][j]` is the order that lieutenant j relayed to i, and
+`traitors` bounds the number of traitors.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from quorate import eventually, invariant, reachable
 
 @invariant
 def interactive_consistency(m: Any) -> bool:
-    """Loyal lieutenants obey the same order (IC1), and that of a loyal commander (IC2; section 1)."""
+    """Loyal lieutenants obey the same order (IC1), which is the commander's if he is loyal (IC2; section 1)."""
     return all(
         m.decided[i] is None
         or m.decided[j] is None
@@ -27,7 +27,7 @@ def interactive_consistency(m: Any) -> bool:
 
 @reachable
 def lieutenant_lies(m: Any) -> bool:
-    """A lieutenant tells another something else than he was ordered (if there may be a traitor)."""
+    """A lieutenant relays a different order than he received (if traitors are allowed)."""
     return m.traitors == 0 or any(
         m.told[i][j] is not None and m.told[i][j] != m.ordered[j] for i in m.General for j in m.General
     )
@@ -41,5 +41,5 @@ def attack_decided(m: Any) -> bool:
 
 @eventually
 def all_decide(m: Any) -> bool:
-    """Every loyal lieutenant decides in the end."""
+    """Every loyal lieutenant eventually decides."""
     return all(m.decided[i] is not None for i in m.General if m.is_loyal(i) and not m.is_commander(i))

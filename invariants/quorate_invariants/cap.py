@@ -1,7 +1,7 @@
-"""What CAP says of a register (Gilbert & Lynch, SIGACT News 33(2), 2002, section 2 and theorem 1).
+"""The CAP theorem for a register (Gilbert & Lynch, SIGACT News 33(2), 2002, section 2 and theorem 1).
 
-The model has two runs, 0 without a write and 1 with one: `confirmed`, whether the write was, and `returned[r]`, the
-`Answer` to the read of run r. Both are None until they happen.
+The model has two executions: 0 without a write and 1 with a write. `confirmed` records whether the write was
+acknowledged, and `returned[r]` is the `Answer` to the read in execution r. Both are initially None.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from quorate import invariant, reachable
 
 
 def available(m: Any) -> bool:
-    """Every client has got an answer (section 2.2: every request must result in a response)."""
+    """Every client has received a response (section 2.2: every request must result in a response)."""
     return m.confirmed == True and all(  # noqa: E712
         m.returned[r] is not None and m.returned[r] != m.Answer.NONE for r in m.Run
     )
@@ -25,17 +25,17 @@ def consistent(m: Any) -> bool:
 
 @invariant
 def never_both(m: Any) -> bool:
-    """No rule answers every client, and every read correctly (theorem 1)."""
+    """No algorithm is both available and consistent (theorem 1)."""
     return not (available(m) and consistent(m))
 
 
 @reachable
 def can_be_available(m: Any) -> bool:
-    """Some rule answers every client."""
+    """Some algorithm responds to every client."""
     return available(m)
 
 
 @reachable
 def can_be_consistent(m: Any) -> bool:
-    """Some rule lets every read return what it should, or nothing."""
+    """Under some algorithm, every read returns the correct value or no value."""
     return consistent(m) and all(m.returned[r] is not None for r in m.Run)

@@ -1,9 +1,9 @@
-"""What replicated values with version vectors must satisfy (Parker et al., "Detection of Mutual Inconsistency in
-Distributed Systems", IEEE TSE 9(3), 1983).
+"""Properties of replication with version vectors (Parker et al., "Detection of Mutual Inconsistency in Distributed
+Systems", IEEE TSE 9(3), 1983).
 
-The model has replicas `Replica`, each of which makes so many `writes`, and `holds[r]`: the versions that replica r has.
-A version has a `vector` and truly takes into account the writes in `knows`, each a `Write` with its `number` among
-those made `by` its replica.
+The model provides `Replica`, the number of `writes` per replica, and `holds[r]`, the versions stored at replica r. A
+version has a `vector` and its true causal history, `knows`: a set of `Write` records, each identified by its replica
+(`by`) and sequence `number`.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from quorate import eventually_always, invariant, reachable, step_invariant
 
 @step_invariant
 def nothing_lost(old: Any, new: Any) -> bool:
-    """What a replica's versions take into account, they still do later (section 3: no update is lost)."""
+    """A write never disappears from the causal history of a replica's versions (section 3: no update is lost)."""
     return all(
         any(w in later.knows for later in new.holds[r]) for r in old.Replica for v in old.holds[r] for w in v.knows
     )
@@ -23,7 +23,7 @@ def nothing_lost(old: Any, new: Any) -> bool:
 
 @invariant
 def vectors_tell(m: Any) -> bool:
-    """One vector is nowhere larger than another exactly if the other version knows all that the one does."""
+    """One version vector dominates another if and only if its causal history includes the other's."""
     return all(
         all(v.vector[k] <= w.vector[k] for k in m.Replica) == (v.knows <= w.knows)
         for r in m.Replica
@@ -35,7 +35,7 @@ def vectors_tell(m: Any) -> bool:
 
 @invariant
 def siblings_compete(m: Any) -> bool:
-    """No replica keeps a version that another of its own replaces: there are no false conflicts."""
+    """The versions stored at a replica are pairwise concurrent: there are no false conflicts."""
     return all(v == w or not v.knows <= w.knows for r in m.Replica for v in m.holds[r] for w in m.holds[r])
 
 
@@ -47,11 +47,11 @@ def conflict_kept(m: Any) -> bool:
 
 @reachable
 def all_in_one(m: Any) -> bool:
-    """A replica has one version that takes all into account that all can write."""
+    """A replica has a version whose causal history includes every possible write."""
     return any(len(v.knows) == len(m.Replica) * m.writes for r in m.Replica for v in m.holds[r])
 
 
 @eventually_always
 def all_agree(m: Any) -> bool:
-    """All replicas come to have the same versions, and stay so."""
+    """All replicas eventually and permanently store the same versions."""
     return all(m.holds[r] == m.holds[s] for r in m.Replica for s in m.Replica)

@@ -1,7 +1,7 @@
-"""What atomic commitment must satisfy (Gray & Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006).
+"""Properties of atomic commitment (Gray & Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006).
 
-The model has resource managers `RM` and their states `rm_state`, of an `RMState` with the four states of the TLA+
-module TCommit.
+The model provides resource managers `RM` and `rm_state`, whose type `RMState` has the four states of the TLA+ module
+TCommit.
 """
 
 from __future__ import annotations
@@ -22,9 +22,8 @@ def consistent(m: Any) -> bool:
 
 @step_invariant
 def implements_commit(old: Any, new: Any) -> bool:
-    """Every step is one of atomic commitment, or changes no resource manager (TwoPhase: TPSpec => TC!TCSpec): who is
-    working prepares; who is prepared commits, if all are prepared or have committed; who has not committed aborts, if
-    nobody has committed."""
+    """Every step refines atomic commitment (TwoPhase: TPSpec => TC!TCSpec): a resource manager prepares only from the
+    working state, commits only if all are prepared or committed, and aborts only if none has committed."""
     return all(
         new.rm_state[r] == old.rm_state[r]
         or (new.rm_state[r] == old.RMState.PREPARED and old.rm_state[r] == old.RMState.WORKING)
@@ -55,11 +54,11 @@ def all_aborted(m: Any) -> bool:
 
 @eventually
 def all_decided(m: Any) -> bool:
-    """Every resource manager commits or aborts in the end (section 2: every correct process decides)."""
+    """Every resource manager eventually commits or aborts (section 2: every correct process decides)."""
     return all(m.rm_state[r] in (m.RMState.COMMITTED, m.RMState.ABORTED) for r in m.RM)
 
 
 @recoverable
 def decision_possible(m: Any) -> bool:
-    """Whatever has happened, every resource manager can still commit or abort."""
+    """From every reachable state, all resource managers can still commit or abort."""
     return all(m.rm_state[r] in (m.RMState.COMMITTED, m.RMState.ABORTED) for r in m.RM)

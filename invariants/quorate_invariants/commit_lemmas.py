@@ -1,8 +1,8 @@
-"""Why two-phase commit is consistent: with these, consistency is inductive (Gray & Lamport, "Consensus on Transaction
-Commit", ACM TODS 31(1), 2006, section 3).
+"""Lemmas that make the consistency of two-phase commit inductive (Gray & Lamport, "Consensus on Transaction Commit",
+ACM TODS 31(1), 2006, section 3).
 
-The model has what `quorate_invariants.commit` asks for, and the manager's `tm_state`, `tm_prepared` and the messages
-Prepared, Commit and Abort of a network that keeps what was sent.
+In addition to the requirements of `quorate_invariants.commit`, the model provides the transaction manager's `tm_state`
+and `tm_prepared`, and Prepared, Commit and Abort messages in a network that retains every message.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from quorate import invariant
 
 @invariant
 def orders_are_the_managers(m: Any) -> bool:
-    """Commit and Abort are sent only by a manager that has decided so.
+    """Commit and Abort messages match the transaction manager's decision.
 
-    It sends as it decides, and decides once.
+    The manager decides once, and sends the message in the same step.
     """
     return (m.Commit() not in m.network or m.tm_state == m.TMState.COMMITTED) and (
         m.Abort() not in m.network or m.tm_state == m.TMState.ABORTED
@@ -25,9 +25,9 @@ def orders_are_the_managers(m: Any) -> bool:
 
 @invariant
 def commit_needs_all_prepared(m: Any) -> bool:
-    """A manager that has committed knows everyone to be prepared, and has it from their messages.
+    """The manager records only resource managers that sent Prepared, and commits only after recording them all.
 
-    That is its guard; later it only learns more, and messages stay.
+    The commit action's guard establishes this, and neither `tm_prepared` nor the network ever shrinks.
     """
     return all(m.Prepared(rm=r) in m.network for r in m.tm_prepared) and (
         m.tm_state != m.TMState.COMMITTED or all(r in m.tm_prepared for r in m.RM)
@@ -36,9 +36,9 @@ def commit_needs_all_prepared(m: Any) -> bool:
 
 @invariant
 def prepared_aborts_on_order_only(m: Any) -> bool:
-    """Who has said that it is prepared works no more, and has aborted only if told to.
+    """A resource manager that sent Prepared is no longer working, and has aborted only if Abort was sent.
 
-    To prepare gives up the right to abort by oneself, and nobody goes back to work.
+    Preparing gives up the right to abort unilaterally, and no action returns to the working state.
     """
     return all(
         m.rm_state[r] != m.RMState.WORKING and (m.rm_state[r] != m.RMState.ABORTED or m.Abort() in m.network)
@@ -49,5 +49,5 @@ def prepared_aborts_on_order_only(m: Any) -> bool:
 
 @invariant
 def commits_on_order_only(m: Any) -> bool:
-    """A resource manager has committed only if told to."""
+    """A resource manager has committed only if Commit was sent."""
     return all(m.rm_state[r] != m.RMState.COMMITTED or m.Commit() in m.network for r in m.RM)

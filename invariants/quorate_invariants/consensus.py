@@ -1,6 +1,6 @@
-"""What single-decree consensus must satisfy (Lamport, "Paxos Made Simple", 2001, section 2.1).
+"""Safety properties of single-decree consensus (Lamport, "Paxos Made Simple", 2001, section 2.1).
 
-The model says by `chosen(value)` whether a value has been chosen, and by `proposed(value)` whether it was proposed.
+The model provides the predicates `chosen(value)` and `proposed(value)`.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ def validity(m: Any) -> bool:
 
 @step_invariant
 def choice_is_final(old: Any, new: Any) -> bool:
-    """What is chosen stays chosen: a value is chosen only while none is (TLA+ module Consensus, Next)."""
+    """A chosen value stays chosen (TLA+ module Consensus, Next)."""
     return all(new.chosen(v) for v in old.Value if old.chosen(v))
 
 

@@ -1,8 +1,8 @@
-"""Why Paxos chooses a single value: with these, agreement and validity are inductive.
+"""Lemmas that make agreement and validity of Paxos inductive.
 
-They are the parts of the invariant in Lamport's proof (TLA+ module `Paxos` in the TLA+ Examples: AccInv, MsgInv), for a
-network that keeps what was sent. The model has acceptors with `promised` and `voted`, quorums of `q1` that promise and
-of `q2` that vote, each of which meets each, and the messages Promise, Accept and Accepted.
+They are the conjuncts of the invariant in Lamport's proof (TLA+ module `Paxos` in the TLA+ Examples: AccInv, MsgInv).
+The model provides acceptors with `promised` and `voted`, intersecting quorums of sizes `q1` (phase 1) and `q2` (phase
+2), and Promise, Accept and Accepted messages in a network that retains every message.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ def voted_in(m: Any, a: Any, b: int) -> bool:
 
 @invariant
 def votes_are_remembered(m: Any) -> bool:
-    """An acceptor knows the latest of its votes, which is in no higher ballot than it has promised (AccInv).
+    """An acceptor stores its latest vote, whose ballot is at most the ballot it has promised (AccInv).
 
-    It writes the vote down as it casts it, and afterwards votes in higher ballots only.
+    The acceptor records each vote as it casts it, and later votes only in higher ballots.
     """
     return all(
         (
@@ -38,10 +38,10 @@ def votes_are_remembered(m: Any) -> bool:
 
 @invariant
 def promises_tell_the_latest_vote(m: Any) -> bool:
-    """A promise is kept, tells a vote that was cast, and conceals no later one (MsgInv, messages "1b").
+    """An acceptor honors its promise, and the promise reports its latest earlier vote (MsgInv, messages "1b").
 
-    That is, none between that vote and the ballot of the promise: the acceptor has told its latest, and votes no more
-    below what it has promised.
+    The acceptor has no vote between the reported ballot and the promised one, because it reported its latest vote and
+    never votes below a ballot that it has promised.
     """
     return all(
         p.bal <= m.promised[p.acc]
@@ -55,8 +55,8 @@ def promises_tell_the_latest_vote(m: Any) -> bool:
 def proposals_are_safe(m: Any) -> bool:
     """A ballot proposes one value, and no lower ballot has chosen or can choose another (MsgInv, "2a"; SafeAt).
 
-    A quorum of `q1` has each either voted for the value in that lower ballot or promised not to vote there any more.
-    The proposer heard so from the promises of such a quorum, or inherits it from the proposal whose votes it takes up.
+    In each lower ballot, `q1` acceptors either voted for the value or abstained and promised a higher ballot. This
+    follows from the proposer's quorum of promises, or by induction from the proposal whose value it adopted.
     """
     return all(
         all(p.bal != q.bal or p.val == q.val for q in m.network.of(m.Accept))
@@ -76,7 +76,7 @@ def proposals_are_safe(m: Any) -> bool:
 
 @invariant
 def votes_follow_proposals(m: Any) -> bool:
-    """A vote is for what its ballot proposes, and in no higher ballot than its acceptor has promised (MsgInv, "2b")."""
+    """Every vote is for its ballot's proposal, in a ballot no higher than the acceptor's promise (MsgInv, "2b")."""
     return all(
         m.Accept(bal=v.bal, val=v.val) in m.network and v.bal <= m.promised[v.acc] for v in m.network.of(m.Accepted)
     )

@@ -1,8 +1,8 @@
-"""What consensus must come to (Lamport, "Paxos Made Simple", 2001, section 2.4).
+"""Liveness properties of consensus (Lamport, "Paxos Made Simple", 2001, section 2.4).
 
-The model says by `is_chosen()` whether a value has been chosen, and has the `promises` and `votes` that each proposer
-has got; quorums are of `majority`. For `proposers_never_stuck` it has quorums of `q1` that promise, and the messages
-Promise and Accept in a network that keeps what was sent.
+The model provides `is_chosen()`, the `promises` and `votes` that each proposer has received, and the quorum size
+`majority`. `proposers_never_stuck` needs the phase 1 quorum size `q1`, and Promise and Accept messages in a network
+that retains every message.
 """
 
 from __future__ import annotations
@@ -14,25 +14,25 @@ from quorate import eventually, reachable, recoverable
 
 @eventually
 def value_comes(m: Any) -> bool:
-    """Some value is chosen at last (Paxos Made Simple, sections 2.1 and 2.4)."""
+    """Some value is eventually chosen (Paxos Made Simple, sections 2.1 and 2.4)."""
     return m.is_chosen()
 
 
 @recoverable
 def value_possible(m: Any) -> bool:
-    """Whatever has happened, a value can still be chosen."""
+    """From every reachable state, a value can still be chosen."""
     return m.is_chosen()
 
 
 @reachable
 def majority_is_enough(m: Any) -> bool:
-    """A value is chosen though nobody has got more promises or votes than a majority (2.2)."""
+    """A value is chosen although no proposer has more than a bare majority of promises or votes (2.2)."""
     return m.is_chosen() and all(len(m.promises[p]) <= m.majority and len(m.votes[p]) <= m.majority for p in m.Proposer)
 
 
 @recoverable
 def proposers_never_stuck(m: Any) -> bool:
-    """Whoever has the promises of a quorum can propose something, however much later that is."""
+    """A proposer with a quorum of promises can always still propose a value."""
     return all(
         sum(1 for a in m.Acceptor if any(p.bal == b and p.acc == a for p in m.network.of(m.Promise))) < m.q1
         or any(accept.bal == b for accept in m.network.of(m.Accept))

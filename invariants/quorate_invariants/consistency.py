@@ -1,8 +1,8 @@
-"""What a replicated value can promise its clients (Gilbert & Lynch, SIGACT News 33(2), 2002, section 2; Vogels,
+"""Consistency guarantees of a replicated value (Gilbert & Lynch, SIGACT News 33(2), 2002, section 2; Vogels,
 "Eventually Consistent", CACM 52(1), 2009).
 
-The model has replicas `Replica` with `copy[r]`; the `latest` write that was confirmed; and whether the last request was
-`refused`, or its answer `stale`. Where a single write is to reach all replicas, `new` are those that have it.
+The model provides `Replica`, `copy[r]`, the `latest` acknowledged write, and flags for whether the last request was
+`refused` or its response `stale`. Models that spread a single write provide `new`, the replicas that have it.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from quorate import eventually_always, invariant, reachable
 
 @invariant
 def reads_the_last_write(m: Any) -> bool:
-    """Consistency: a read returns the last write that was confirmed."""
+    """Consistency: a read returns the last acknowledged write."""
     return not m.stale
 
 
@@ -26,13 +26,13 @@ def always_answers(m: Any) -> bool:
 
 @eventually_always
 def agrees_in_the_end(m: Any) -> bool:
-    """Eventual consistency: when the writes have ended, all copies come to be the same."""
+    """Eventual consistency: once writes stop, all copies converge to the latest write."""
     return m.latest < m.writes or all(m.copy[r] == m.latest for r in m.Replica)
 
 
 @eventually_always
 def everybody_has_it(m: Any) -> bool:
-    """In the end every replica has the write."""
+    """Every replica eventually has the write."""
     return all(r in m.new for r in m.Replica)
 
 

@@ -1,9 +1,9 @@
-"""What a register must satisfy that several replicas write to (Shapiro et al., "Conflict-free Replicated Data Types",
-SSS 2011, section 2).
+"""Properties of a multi-writer replicated register (Shapiro et al., "Conflict-free Replicated Data Types", SSS 2011,
+section 2).
 
-The model has replicas `Replica` with `holds[r]`, the write whose value replica r has, or None; `received[r]`, the
-writes that it has heard of, each with the `time` on the clock of its writer `by`; and `clocks` of `Clocks`, OWN or
-SHARED.
+The model provides `Replica`; `holds[r]`, the write that determines replica r's value, or None; `received[r]`, the
+writes delivered to r, each with a timestamp `time` and a writer `by`; and `clocks`, which is `Clocks.OWN` or
+`Clocks.SHARED`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ def converges(m: Any) -> bool:
 
 @step_invariant
 def takes_what_is_newer(old: Any, new: Any) -> bool:
-    """No replica goes back to a write with a smaller time."""
+    """The timestamp of a replica's value never decreases."""
     return all(
         old.holds[r] is None or (new.holds[r] is not None and new.holds[r].time >= old.holds[r].time)
         for r in old.Replica
@@ -30,8 +30,8 @@ def takes_what_is_newer(old: Any, new: Any) -> bool:
 
 @invariant
 def holds_the_latest(m: Any) -> bool:
-    """A replica that has received any writes holds the one with the largest time, and of several such that of the
-    replica with the largest number (RFC 677; Shapiro et al., INRIA 7506, 2011, specification 8)."""
+    """A replica holds the received write with the highest timestamp, with ties going to the highest replica number (RFC
+    677; Shapiro et al., INRIA 7506, 2011, specification 8)."""
     return all(
         m.holds[r] in m.received[r]
         and all(
@@ -45,7 +45,7 @@ def holds_the_latest(m: Any) -> bool:
 
 @reachable
 def clash_resolved(m: Any) -> bool:
-    """Several have written, at the same time if each has a clock of its own, and all have heard of all writes."""
+    """Every replica has received the same conflicting writes, which have equal timestamps unless clocks are shared."""
     return all(
         m.received[r] == m.received[s]
         and any(

@@ -1,7 +1,7 @@
-"""The promises of algorithms for mutual exclusion (Dijkstra, "Solution of a Problem in Concurrent Programming Control",
+"""Properties of mutual exclusion algorithms (Dijkstra, "Solution of a Problem in Concurrent Programming Control",
 Communications of the ACM 8(9), 1965).
 
-A model has a process `compete` with the places `want`, where each begins, and `inside`, its critical section.
+The model provides a process `compete` with the labels `want` (its entry point) and `inside` (its critical section).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ def alone(m: Any) -> bool:
 
 
 def somebody_wants_in(m: Any) -> bool:
-    """A process begins to compete."""
+    """Some process is starting the entry protocol."""
     return any(m.compete[i] == "want" for i in m.Process)
 
 

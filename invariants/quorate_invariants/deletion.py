@@ -1,8 +1,8 @@
-"""What deletion must satisfy in a replicated store (Demers et al., "Epidemic Algorithms for Replicated Database
+"""Properties of deletion in a replicated store (Demers et al., "Epidemic Algorithms for Replicated Database
 Maintenance", PODC 1987, section 2).
 
-The model has replicas `Replica`, `entry[r]` of an `Entry` with ABSENT, ITEM and TOMBSTONE, and `told`: the replicas
-that have ever had the tombstone.
+The model provides `Replica`; `entry[r]`, an `Entry` that is ABSENT, ITEM or TOMBSTONE; and `told`, the replicas that
+have ever held the tombstone.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from quorate import invariant, leads_to, reachable, recoverable
 
 @invariant
 def deleted_stays_deleted(m: Any) -> bool:
-    """Where the item was deleted once, it does not come back (section 2: no resurrection)."""
+    """The item never reappears at a replica that has deleted it (section 2: no resurrection)."""
     return all(m.entry[r] != m.Entry.ITEM for r in m.told)
 
 
 @reachable
 def stored_everywhere(m: Any) -> bool:
-    """The item can spread to every replica, as long as nobody deletes it."""
+    """The item can spread to every replica before it is deleted."""
     return all(m.entry[r] == m.Entry.ITEM for r in m.Replica)
 
 
@@ -39,5 +39,5 @@ deletion_spreads = leads_to(deleted_somewhere, gone_everywhere, name="deletion_s
 
 @recoverable
 def litter_goes(m: Any) -> bool:
-    """The item can still be deleted everywhere, and its tombstones dropped, if they ever are (section 2)."""
+    """The item can always still be deleted everywhere, and its tombstones discarded if `drops` is set (section 2)."""
     return all(r in m.told and (m.entry[r] == m.Entry.ABSENT or not m.drops) for r in m.Replica)

@@ -1,9 +1,9 @@
-"""What the spreading of updates must satisfy in the end (Demers et al., "Epidemic Algorithms for Replicated Database
-Maintenance", PODC 1987, section 1.3).
+"""Properties of update dissemination (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC
+1987, section 1.3).
 
-The model has nodes `N`, each with an update of its own, `has[i]`: the nodes whose update node i has, the `mode` of
-their conversations, and the `topology`: who calls whom. Where they go round a ring, a `bound()` says how many
-`conversations` are enough.
+The model provides nodes `N`, each with one update; `has[i]`, the nodes whose updates node i has; the exchange `mode`;
+and the `topology` that determines which nodes contact each other. Ring models also count exchanges in `conversations`
+and provide `bound()`, the number of exchanges that suffices.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ def all_informed(m: Any) -> bool:
 
 @recoverable
 def everyone_is_told(m: Any) -> bool:
-    """However the run goes on, every update can still reach every node."""
+    """From every reachable state, every update can still reach every node."""
     return all(k in m.has[i] for i in m.N for k in m.N)
 
 
 def resolves(old: Any, new: Any, i: Any, j: Any) -> bool:
-    """True if node i calls node j, and no more happens: the one that is called comes to have the updates of both
-    (push), the one that calls does (pull), or either (push-pull; section 1.3, ResolveDifference)."""
+    """True if the step is exactly one exchange in which node i contacts node j. The merged updates go to j (push), to i
+    (pull) or to both (push-pull; section 1.3, ResolveDifference)."""
     return all(
         new.has[n]
         == (
@@ -40,13 +40,13 @@ def resolves(old: Any, new: Any, i: Any, j: Any) -> bool:
 
 
 def is_next(m: Any, i: Any, j: Any) -> bool:
-    """True if node j is the next one after node i around the ring."""
+    """True if node j is the successor of node i in the ring."""
     return j.index == (i.index + 1) % m.nodes
 
 
 @step_invariant
 def implements_dissemination(old: Any, new: Any) -> bool:
-    """Whatever changes is what one conversation brings to those who have it, neighbours where there is a ring."""
+    """Every change is the result of one exchange, between neighbors if the topology is a ring."""
     return all(new.has[i] == old.has[i] for i in old.N) or any(
         resolves(old, new, i, j)
         for i in old.N
@@ -57,7 +57,7 @@ def implements_dissemination(old: Any, new: Any) -> bool:
 
 @invariant
 def told_in_time(m: Any) -> bool:
-    """A run is over after as many conversations as the bound says, and then every node has every update."""
+    """An execution ends after `bound()` exchanges, at which point every node has every update."""
     return m.conversations < m.bound() or (
         m.conversations == m.bound() and all(k in m.has[i] for i in m.N for k in m.N)
     )
@@ -65,13 +65,13 @@ def told_in_time(m: Any) -> bool:
 
 @reachable
 def bound_is_tight(m: Any) -> bool:
-    """In some run a node lacks an update until the last conversation that the bound allows."""
+    """In some execution, a node lacks an update until the last exchange that the bound allows."""
     return m.conversations == m.bound() - 1 and any(k not in m.has[i] for i in m.N for k in m.N)
 
 
 @invariant
 def nobody_is_deceived(m: Any) -> bool:
-    """No node believes an update that nobody made (Malkhi, Mansour & Reiter 2003)."""
+    """No node believes a forged update (Malkhi, Mansour & Reiter 2003)."""
     return all(m.believes[i] != 2 for i in m.N)
 
 
@@ -83,5 +83,5 @@ def truth_survives(m: Any) -> bool:
 
 @eventually_always
 def everybody_hears(m: Any) -> bool:
-    """In the end every honest node believes the true update."""
+    """Every honest node eventually believes the true update."""
     return all(m.believes[i] == 1 for i in m.N if i != m.liar)

@@ -1,7 +1,7 @@
-"""The rules for configurations in etcd's raft library, besides the promises in `quorate_invariants.raft`.
+"""Properties of configuration changes in etcd's raft library, which supplement `quorate_invariants.raft`.
 
-The model has servers `Server` with a `log` whose entries may have a `change`, with `commit_index`, and with the
-`config` that is in force on each.
+The model provides `Server`, a `log` whose entries may carry a `change`, `commit_index`, and each server's active
+`config`.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from quorate import invariant, reachable
 
 @invariant
 def one_open_change(m: Any) -> bool:
-    """A server with a change in its log knows that all earlier changes are committed.
+    """A server's log has at most one configuration change beyond its commit index.
 
-    It has applied them before it campaigns, so its configuration is at most one change behind, and its majorities meet
-    those of the next one (etcd issue 7625).
+    A server applies committed changes before it campaigns, so its configuration is at most one change behind and its
+    quorums intersect those of the next configuration (etcd issue 7625).
     """
     return all(
         sum(1 for k in range(m.commit_index[i], len(m.log[i])) if m.log[i][k].change is not None) <= 1 for i in m.Server
@@ -25,11 +25,11 @@ def one_open_change(m: Any) -> bool:
 
 @reachable
 def change_in_force(m: Any) -> bool:
-    """Two servers go by different voters: one has applied a change, the other not yet."""
+    """Two servers have different voter sets, because only one of them has applied a change."""
     return any(m.config[i].voters != m.config[j].voters for i in m.Server for j in m.Server)
 
 
 @reachable
 def joint_in_force(m: Any) -> bool:
-    """Some server needs majorities of two groups of voters."""
+    """Some server is in a joint configuration."""
     return any(len(m.config[i].outgoing) > 0 for i in m.Server)

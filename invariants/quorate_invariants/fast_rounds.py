@@ -1,9 +1,8 @@
-"""What fast rounds of Paxos promise, and what must be able to happen in them (Lamport, "Fast Paxos", 2006).
+"""Properties of fast rounds in Paxos (Lamport, "Fast Paxos", 2006).
 
-The model has acceptors with `promised`, and the messages Prepare, Promise, Accept and Accepted in a network that keeps
-what was sent. It says by `quorum_size(round)` how many acceptors are a quorum of a round, by `is_fast(round)` whether
-the round is fast, by `voted_in(acceptor, round, value)` whether the acceptor has voted for the value there, and by
-`chosen_in(round, value)` whether a quorum has.
+The model provides acceptors with `promised`; Prepare, Promise, Accept and Accepted messages in a network that retains
+every message; `quorum_size(round)`; and the predicates `is_fast(round)`, `voted_in(acceptor, round, value)` and
+`chosen_in(round, value)`, which holds when a quorum has voted for the value in that round.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ def choosable(m: Any, r: int, v: Any) -> bool:
 
 @recoverable
 def coordinators_never_stuck(m: Any) -> bool:
-    """A coordinator that has heard a quorum can pick something, however much later that is."""
+    """A coordinator that has heard from a quorum can always still pick a value."""
     return all(
         sum(1 for a in m.Acceptor if heard(m, r, a)) < m.quorum_size(r)
         or any(accept.rnd == r for accept in m.network.of(m.Accept))
@@ -45,7 +44,7 @@ def coordinators_never_stuck(m: Any) -> bool:
 
 
 def heard(m: Any, r: int, a: Any) -> bool:
-    """True if the coordinator of a round has heard an acceptor's promise, or its vote in the fast round before."""
+    """True if an acceptor has sent a promise for round r, or has voted in a fast round r - 1."""
     return any(p.acc == a and p.rnd == r for p in m.network.of(m.Promise)) or any(
         v.acc == a and v.rnd == r - 1 and m.is_fast(v.rnd) for v in m.network.of(m.Accepted)
     )
@@ -53,7 +52,7 @@ def heard(m: Any, r: int, a: Any) -> bool:
 
 @reachable
 def recovered_without_asking(m: Any) -> bool:
-    """A value is chosen in a classic round without phase 1: the votes of the fast round before say enough (3.2)."""
+    """A classic round chooses a value without phase 1, using the votes of the preceding fast round (3.2)."""
     return any(
         not m.is_fast(r) and m.Prepare(rnd=r) not in m.network and m.chosen_in(r, v) for r in m.Round for v in m.Value
     )

@@ -1,11 +1,11 @@
-"""What generals without a traitor can agree on.
+"""Properties of agreement among generals, none of whom is a traitor.
 
-Two of them (Gray, "Notes on Data Base Operating Systems", 1978) have a rule: `first[k]` and `second[k]` say whether
-each attacks when k messengers have reached him. `tried` numbers of messengers have been tried, and `alone` says whether
-one general attacked alone.
+Two Generals (Gray, "Notes on Data Base Operating Systems", 1978): a strategy consists of `first[k]` and `second[k]`,
+which are true if that general attacks after receiving k messengers. `tried` counts the delivery scenarios tested so
+far, and `alone` records whether a general attacked alone in any of them.
 
-Several of them `General` elect a `leader`: `vote[g]` is the vote of general g, and `obeys` are those who have his
-order.
+Election: the generals `General` elect a `leader`. `vote[g]` is the vote of general g, and `obeys` is the set of
+generals that have the leader's order.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from quorate import eventually, invariant, reachable
 
 @invariant
 def never_sure(m: Any) -> bool:
-    """No rule attacks if all messengers arrive, stays if none does, and never lets one general attack alone."""
+    """No strategy attacks if all messengers arrive, waits if none does, and never lets one general attack alone."""
     attacks = m.first[m.messengers // 2] and m.second[(m.messengers + 1) // 2]
     stays = not m.first[0] and not m.second[0]
     return not (attacks and stays and m.tried > m.messengers and not m.alone)
@@ -25,17 +25,17 @@ def never_sure(m: Any) -> bool:
 
 @reachable
 def some_attack_together(m: Any) -> bool:
-    """There are rules by which nobody attacks alone, such as to attack whatever happens."""
+    """Some strategy, such as attacking unconditionally, never lets a general attack alone."""
     return m.tried > m.messengers and not m.alone and m.first[0]
 
 
 @invariant
 def obey_the_elected(m: Any) -> bool:
-    """Generals obey only a leader for whom most have voted."""
+    """Generals obey only a leader that a majority voted for."""
     return len(m.obeys) == 0 or 2 * sum(m.vote[g] == m.leader for g in m.General) > m.generals
 
 
 @eventually
 def all_obey(m: Any) -> bool:
-    """In the end all generals obey one leader."""
+    """All generals eventually obey one leader."""
     return len(m.obeys) == m.generals

@@ -1,8 +1,8 @@
-"""What a log made of many instances of consensus must satisfy (Lamport, "Paxos Made Simple", 2001, section 3).
+"""Properties of a log built from consensus instances (Lamport, "Paxos Made Simple", 2001, section 3).
 
-The model has servers with a `log` of what each knows to be chosen, an entry for each `Instance`, None for what it does
-not know; and the messages Promise and Accept in a network that keeps what was sent. It says by `chosen(instance,
-command)` whether a command has been chosen, which command is the `NO_OP`, and that quorums are of `majority`.
+The model provides a `log` per server, with the learned command or None for each `Instance`; Promise and Accept messages
+in a network that retains every message; the predicate `chosen(instance, command)`; the `NO_OP` command; and the quorum
+size `majority`.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def instances_agree(m: Any) -> bool:
 
 @invariant
 def logs_agree(m: Any) -> bool:
-    """No two servers apply different commands as the same step (Paxos Made Simple, section 3: the same sequence)."""
+    """No two servers have different commands at the same log position (Paxos Made Simple, section 3)."""
     return all(
         m.log[i][n] is None or m.log[j][n] is None or m.log[i][n] == m.log[j][n]
         for n in m.Instance
@@ -33,24 +33,24 @@ def logs_agree(m: Any) -> bool:
 
 @invariant
 def logs_hold_what_is_chosen(m: Any) -> bool:
-    """A server believes to be chosen only what is (Paxos Made Simple, section 2.1)."""
+    """A server's log contains only chosen commands (Paxos Made Simple, section 2.1)."""
     return all(m.log[i][n] is None or m.chosen(n, m.log[i][n]) for i in m.Server for n in m.Instance)
 
 
 def told_no_later(m: Any, b: int, n: int, latest: int) -> int:
-    """How many servers have promised a ballot and told of no vote in an instance in a ballot above `latest`."""
+    """Count the promises for ballot b that report no vote above ballot `latest` in instance n."""
     return sum(1 for p in m.network.of(m.Promise) if p.bal == b and (p.votes[n] is None or p.votes[n].bal <= latest))
 
 
 @reachable
 def command_taken_over(m: Any) -> bool:
-    """A leader proposes a client's command because a vote for it was told of: fewer than a majority told of none."""
+    """A leader must re-propose a client command, because fewer than a majority of promises report no vote."""
     return any(a.cmd != m.NO_OP and told_no_later(m, a.bal, a.ins, -1) < m.majority for a in m.network.of(m.Accept))
 
 
 @reachable
 def logs_complete(m: Any) -> bool:
-    """Every server knows what is chosen in every instance, though there was one leader only: it has told the others."""
+    """Every server learns the command of every instance under a single leader."""
     return sum(1 for p in m.network.of(m.Prepare)) == 1 and all(
         m.log[i][n] is not None for i in m.Server for n in m.Instance
     )
@@ -58,7 +58,7 @@ def logs_complete(m: Any) -> bool:
 
 @reachable
 def log_filled(m: Any) -> bool:
-    """Some server knows what is chosen in every instance, and each is a client's command."""
+    """Some server learns a client command in every instance."""
     return any(all(m.log[i][n] not in (None, m.NO_OP) for n in m.Instance) for i in m.Server)
 
 

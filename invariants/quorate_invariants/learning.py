@@ -1,7 +1,7 @@
-"""What learners may and must learn (Lamport, "Paxos Made Simple", 2001, sections 2.1 and 2.3).
+"""Properties of Paxos learners (Lamport, "Paxos Made Simple", 2001, sections 2.1 and 2.3).
 
-The model has learners `Learner`, of which each knows `learned[l]`, None as long as it has learned nothing, and says by
-`chosen(value)` whether a value has been chosen.
+The model provides `Learner`; `learned[l]`, which is None until learner l learns a value; and the predicate
+`chosen(value)`.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""What clients may observe of a register that is replicated (Herlihy & Wing, "Linearizability", 1990).
+"""Linearizability of a replicated register (Herlihy & Wing, "Linearizability", 1990).
 
-The model has commands of clients, numbered from 1, of which the first `writes` write their own number and the others
-read; each answers with the value before it, 0 at first. `observed` is the sequence of requests and answers, each with
-`kind`, `cmd` and `val`; `terminated()` says that all commands are answered.
+Client commands are numbered from 1. The first `writes` commands write their own number, and the rest read. Each returns
+the previous value, initially 0. `observed` is the history of requests and responses, each with `kind`, `cmd` and `val`.
+`terminated()` is true when every command has a response.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ from quorate import invariant, reachable
 
 @invariant
 def answers_linearizable(m: Any) -> bool:
-    """Each command is answered once, with what the last write that was answered before it has written.
+    """Each command gets at most one response, which carries the value of the last write acknowledged before it.
 
-    So the order of the answers explains them; and it agrees with real time, since a command that is requested after
-    another's answer is answered after that too.
+    The order of responses is therefore a linearization. It respects real time, because a command invoked after another
+    command's response also completes after it.
     """
     return all(
         m.observed[i].kind != m.Kind.ACK
@@ -27,12 +27,12 @@ def answers_linearizable(m: Any) -> bool:
 
 
 def answers(m: Any, k: int, cmd: int) -> bool:
-    """True if the k-th event answers the command."""
+    """True if event k is a response to the command."""
     return m.observed[k].kind == m.Kind.ACK and m.observed[k].cmd == cmd
 
 
 def last_written(m: Any, i: int) -> int:
-    """What the last write that was answered before the i-th event has written."""
+    """Return the value of the last write acknowledged before event i, or 0."""
     writes = [k for k in range(i) if m.observed[k].kind == m.Kind.ACK and m.observed[k].cmd <= m.writes]
     return m.observed[writes[-1]].cmd if len(writes) > 0 else 0
 

@@ -1,8 +1,8 @@
-"""What a lock service must satisfy, and why it does (Wilcox et al., "Verdi: A Framework for Implementing and Formally
-Verifying Distributed Systems", PLDI 2015, section 2).
+"""Properties and lemmas of a lock service (Wilcox et al., "Verdi: A Framework for Implementing and Formally Verifying
+Distributed Systems", PLDI 2015, section 2).
 
-The model has clients `Client`, who of them `holds` the lock, whether the server has it `free`, and the messages Lock,
-Grant and Unlock of a network that delivers each once.
+The model provides `Client`; `holds`, the clients that hold the lock; `free`, true while the server has the lock; and
+Lock, Grant and Unlock messages in a network that delivers each message once.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ def mutual_exclusion(m: Any) -> bool:
 
 @invariant
 def one_token(m: Any) -> bool:
-    """The lock is in one place: with the server, with a client, or on its way between them.
+    """The lock is in exactly one place: at the server, at a client, or in a message in transit.
 
-    Each step takes it from where it is and puts it where it goes.
+    Every step that removes the lock from one place adds it to another.
     """
     on_the_way = sum(1 for g in m.network.of(m.Grant)) + sum(1 for u in m.network.of(m.Unlock))
     return (1 if m.free else 0) + len(m.holds) + on_the_way == 1
@@ -36,17 +36,17 @@ def lock_held(m: Any) -> bool:
 
 @invariant
 def one_request_each(m: Any) -> bool:
-    """No client asks again while its request is on its way."""
+    """Each client has at most one request in transit."""
     return all(m.network.count(m.Lock(src=c)) <= 1 for c in m.Client)
 
 
 @reachable
 def all_ask(m: Any) -> bool:
-    """All clients ask for the lock while it is on its way to one of them: requests wait, as many as there are."""
+    """Every client has a pending request while a grant is in transit."""
     return all(m.Lock(src=c) in m.network for c in m.Client) and any(m.Grant(dst=c) in m.network for c in m.Client)
 
 
 @recoverable
 def lock_comes_back(m: Any) -> bool:
-    """Whoever has the lock can give it back, and the server has it again."""
+    """From every reachable state, the lock can return to the server."""
     return m.free

@@ -1,9 +1,9 @@
-"""What membership by gossip must satisfy (van Renesse et al., "A Gossip-Style Failure Detection Service", Middleware
+"""Properties of gossip-based membership (van Renesse et al., "A Gossip-Style Failure Detection Service", Middleware
 1998; Das et al., "SWIM", DSN 2002).
 
-The model has nodes `N`, `status[i]` of a `Status` with OUT, UP and DOWN, `started[i]`: how often node i has, and
-`view[i][k]`: the entry of node i for k, or None, an `Entry` with its `incarnation` and whether the node has `left` in
-it; `later(e, other)` says whether one entry overrides another, and `listed(i, k)` whether i has k for a member.
+The model provides nodes `N`; `status[i]`, a `Status` of OUT, UP or DOWN; `started[i]`, the number of starts of node i;
+and `view[i][k]`, i's `Entry` for k (an `incarnation` and a `left` flag) or None. `later(e, other)` is true if e
+overrides the other entry, and `listed(i, k)` if i considers k a member.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from quorate import eventually_always, invariant, reachable, step_invariant
 
 @invariant
 def news_of_oneself(m: Any) -> bool:
-    """Nobody has later news of a node that is up than that node itself (SWIM, section 4.2)."""
+    """A live node lists itself, and no other node has a newer entry for it (SWIM, section 4.2)."""
     return all(
         m.listed(i, i) and not any(m.later(m.view[j][i], m.view[i][i]) for j in m.N)
         for i in m.N
@@ -25,7 +25,7 @@ def news_of_oneself(m: Any) -> bool:
 
 @step_invariant
 def view_monotone(old: Any, new: Any) -> bool:
-    """While a node is up, its entries are overridden by later ones only."""
+    """While a node is up, its entries are replaced only by newer ones."""
     return all(
         not new.later(old.view[i][k], new.view[i][k])
         for i in old.N
@@ -35,7 +35,7 @@ def view_monotone(old: Any, new: Any) -> bool:
 
 
 def starts(old: Any, new: Any, i: Any) -> bool:
-    """True if node i, which is not up, is up in its next incarnation, and knows of itself only."""
+    """True if node i starts its next incarnation with only itself in its view."""
     return (
         old.status[i] != old.Status.UP == new.status[i]
         and new.started[i] == old.started[i] + 1
@@ -46,7 +46,7 @@ def starts(old: Any, new: Any, i: Any) -> bool:
 
 
 def stops(old: Any, new: Any, i: Any) -> bool:
-    """True if node i, which is up, is so no more, and its list is lost."""
+    """True if node i stops and loses its view."""
     return (
         old.status[i] == old.Status.UP != new.status[i]
         and new.started[i] == old.started[i]
@@ -55,8 +55,8 @@ def stops(old: Any, new: Any, i: Any) -> bool:
 
 
 def talks(old: Any, new: Any, i: Any, j: Any) -> bool:
-    """True if nodes i and j are up, and j comes to have the later of their entries for each node, or, for i itself, if
-    i leaves, that it has left."""
+    """True if nodes i and j are up and j keeps the newer of their entries for each node. If i is leaving, j records the
+    departure instead as its entry for i."""
     return old.status[i] == old.Status.UP == old.status[j] and all(
         new.view[j][k]
         == (
@@ -69,18 +69,18 @@ def talks(old: Any, new: Any, i: Any, j: Any) -> bool:
 
 
 def later_of(m: Any, i: Any, j: Any, k: Any) -> Any:
-    """The later of the entries of nodes i and j for node k."""
+    """Return the newer of the entries that nodes i and j have for node k."""
     return m.view[i][k] if m.later(m.view[i][k], m.view[j][k]) else m.view[j][k]
 
 
 def runs_on(old: Any, new: Any, i: Any) -> bool:
-    """True if node i is up, or is not, as before."""
+    """True if the status and incarnation of node i are unchanged."""
     return new.status[i] == old.status[i] and new.started[i] == old.started[i]
 
 
 @step_invariant
 def implements_membership(old: Any, new: Any) -> bool:
-    """A step is a start, a crash, of which nobody is told, a departure, of which one other is, or an exchange."""
+    """Every step is a start, a silent crash, a departure announced to one other node, or an exchange of views."""
     return any(
         (starts(old, new, i) or (stops(old, new, i) and new.status[i] == old.Status.DOWN))
         and all(k == i or (runs_on(old, new, k) and new.view[k] == old.view[k]) for k in old.N)
@@ -101,11 +101,11 @@ def implements_membership(old: Any, new: Any) -> bool:
 
 @eventually_always
 def known_at_last(m: Any) -> bool:
-    """When nodes have stopped to come and go, all that are up have all that are up on their lists."""
+    """Once membership stops changing, every live node eventually lists every live node."""
     return all(m.listed(i, k) for i in m.N for k in m.N if m.status[i] == m.Status.UP == m.status[k])
 
 
 @reachable
 def all_are_up(m: Any) -> bool:
-    """All are members, and have heard so of each other."""
+    """Every node lists every node as a member."""
     return all(m.listed(i, k) for i in m.N for k in m.N)

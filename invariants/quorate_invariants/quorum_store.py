@@ -1,10 +1,10 @@
-"""What a store of which reads and writes wait for some of the replicas must satisfy (Gifford, "Weighted Voting for
-Replicated Data", SOSP 1979; DeCandia et al., "Dynamo", SOSP 2007, section 4.5).
+"""Properties of a store with read and write quorums (Gifford, "Weighted Voting for Replicated Data", SOSP 1979;
+DeCandia et al., "Dynamo", SOSP 2007, section 4.5).
 
-The model has replicas `Replica`; `stored[r]`: the version that replica r has; `begun`: the newest version that a client
-has begun to write, which a message Put carries in a network that keeps it; `acks[v]`: who has acknowledged version v.
-One read at a time is `reading`, with the `answers[r]` given so far, or None, and is over when `R` have answered. Of the
-last that is over there are the `result`, and `at_least`: the newest version that was finished when the read began.
+The model provides `Replica`; `stored[r]`, the version at replica r; `begun`, the newest version that a client has
+started to write, sent as Put in a network that retains every message; and `acks[v]`, the replicas that acknowledged
+version v. One read at a time is active (`reading`) and collects `answers[r]` until `R` replicas have responded.
+`result` is the last read's value, and `at_least` is the newest version whose write had completed when that read began.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ from quorate import eventually_always, invariant, reachable
 
 @invariant
 def no_stale_read(m: Any) -> bool:
-    """A read returns what was finished when it began, or something newer (Gifford, section 2)."""
+    """A read returns a version at least as new as the last write completed before it began (Gifford, section 2)."""
     return m.result is None or m.result >= m.at_least
 
 
 @invariant
 def never_invents(m: Any) -> bool:
-    """No replica has a version that nobody has begun to write."""
+    """A replica stores only versions that a client has started to write."""
     return all(m.stored[r] <= m.begun for r in m.Replica)
 
 
 @reachable
 def fresh_read(m: Any) -> bool:
-    """A read that no more than R replicas have answered has returned a finished write that not every one has yet."""
+    """A read from exactly R replicas returns a completed write that some replica still lacks."""
     return (
         m.result is not None
         and m.result == m.at_least
@@ -39,5 +39,5 @@ def fresh_read(m: Any) -> bool:
 
 @eventually_always
 def all_catch_up(m: Any) -> bool:
-    """The replicas come to have the same version, and stay so (DeCandia et al., sections 4.1 and 4.7)."""
+    """All replicas eventually and permanently store the same version (DeCandia et al., sections 4.1 and 4.7)."""
     return all(m.stored[r] == m.stored[s] for r in m.Replica for s in m.Replica)

@@ -1,7 +1,7 @@
-"""What Raft promises (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3).
+"""Properties of Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3).
 
-The model has servers `Server` with `role`, `term`, `voted_for`, `log` (entries with a `term`) and `commit_index`. No
-history is in the state: each property is told by the present state or by one step, and says how where that matters.
+The model provides `Server`, `role`, `term`, `voted_for`, `log` (entries with a `term`) and `commit_index`. There are no
+history variables: each property is stated over one state or one step.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from quorate import invariant, reachable, step_invariant
 def election_safety(m: Any) -> bool:
     """No two servers are leader in the same term (figure 3, Election Safety; section 5.2).
 
-    An earlier leader of the term cannot have been forgotten: a leader that steps down has seen a higher term.
+    No history of leaders is needed, because a leader steps down only after seeing a higher term.
     """
     return not any(
         i != j and m.role[i] == m.Role.LEADER and m.role[j] == m.Role.LEADER and m.term[i] == m.term[j]
@@ -26,7 +26,7 @@ def election_safety(m: Any) -> bool:
 
 @invariant
 def each_term_has_a_leader(m: Any) -> bool:
-    """When all servers have voted in a term, one of them has a majority. Raft does not promise this (section 5.2)."""
+    """If all servers have voted in a term, one has a majority. Raft does not guarantee this (section 5.2)."""
     return not any(
         all(m.term[i] == t and m.voted_for[i] is not None for i in m.Server)
         and all(2 * sum(m.voted_for[i] == j for i in m.Server) <= m.servers for j in m.Server)
@@ -46,7 +46,7 @@ def leader_append_only(old: Any, new: Any) -> bool:
 
 @invariant
 def log_matching(m: Any) -> bool:
-    """Logs with an entry of the same index and term are the same up to there (figure 3, Log Matching; section 5.3)."""
+    """Logs that agree on an entry's index and term are identical up to it (figure 3, Log Matching; section 5.3)."""
     return all(
         m.log[i][: k + 1] == m.log[j][: k + 1]
         for i in m.Server
@@ -58,10 +58,10 @@ def log_matching(m: Any) -> bool:
 
 @invariant
 def leader_completeness(m: Any) -> bool:
-    """A leader has every entry that was committed in its term or before (figure 3, Leader Completeness; section 5.4).
+    """A leader has every entry committed in its term or earlier (figure 3, Leader Completeness; section 5.4).
 
-    Instead of a history of commits it asks the servers that know of one: what a server holds to be committed was
-    committed in its present term or before, so that every leader of that term or a higher one must have it.
+    Commit indexes replace a history of commits: the entries up to a server's commit index were committed in its current
+    term or earlier, so every leader of that term or a later one must have them.
     """
     return all(
         m.log[i][: m.commit_index[j]] == m.log[j][: m.commit_index[j]]
@@ -73,7 +73,7 @@ def leader_completeness(m: Any) -> bool:
 
 @invariant
 def state_machine_safety(m: Any) -> bool:
-    """No two servers hold different entries committed at one index (figure 3, State Machine Safety; section 5.4.3)."""
+    """No two servers commit different entries at the same index (figure 3, State Machine Safety; section 5.4.3)."""
     return all(
         m.log[i][: min(m.commit_index[i], m.commit_index[j])] == m.log[j][: min(m.commit_index[i], m.commit_index[j])]
         for i in m.Server
@@ -83,7 +83,7 @@ def state_machine_safety(m: Any) -> bool:
 
 @step_invariant
 def one_vote_per_term(old: Any, new: Any) -> bool:
-    """A server's term never goes back, and within a term its vote never changes (section 5.1; section 5.2)."""
+    """A server's term never decreases, and its vote never changes within a term (section 5.1; section 5.2)."""
     return all(
         new.term[i] > old.term[i]
         or (new.term[i] == old.term[i] and (old.voted_for[i] is None or new.voted_for[i] == old.voted_for[i]))
@@ -93,13 +93,13 @@ def one_vote_per_term(old: Any, new: Any) -> bool:
 
 @step_invariant
 def commit_monotone(old: Any, new: Any) -> bool:
-    """No commit index goes back, except where a server loses its memory (figure 2: increases monotonically)."""
+    """A commit index never decreases, except in a crash (figure 2: increases monotonically)."""
     return new.crashed > old.crashed or all(new.commit_index[i] >= old.commit_index[i] for i in new.Server)
 
 
 @step_invariant
 def match_monotone(old: Any, new: Any) -> bool:
-    """While a leader leads, what it knows to be replicated on others never shrinks (figure 2: matchIndex)."""
+    """A leader's matchIndex for a server never decreases within a term (figure 2)."""
     return all(
         new.match_index[i][j] >= old.match_index[i][j]
         for i in new.Server
@@ -116,11 +116,11 @@ def leader_elected(m: Any) -> bool:
 
 @reachable
 def entry_committed(m: Any) -> bool:
-    """Some server knows an entry to be committed (never so where the bounds allow no entry)."""
+    """Some server commits an entry (unreachable if the bounds allow no entries)."""
     return any(m.commit_index[i] > 0 for i in m.Server)
 
 
 @reachable
 def change_committed(m: Any) -> bool:
-    """Some server knows a change of the members to be committed."""
+    """Some server commits a membership change."""
     return any(m.commit_index[i] > 0 and m.log[i][m.commit_index[i] - 1].members != m.first for i in m.Server)

@@ -1,9 +1,9 @@
-"""What clients of Raft see: state machines, and writes that were acknowledged (Ongaro & Ousterhout, "In Search of an
-Understandable Consensus Algorithm", 2014, figure 3 and section 8).
+"""Client-visible properties of Raft: state machines, acknowledged writes and reads (Ongaro & Ousterhout, "In Search of
+an Understandable Consensus Algorithm", 2014, figure 3 and section 8).
 
-The model has what `quorate_invariants.raft` asks for; `machine[i]`, the entries that server i has applied, in order;
-`acknowledged`, the writes that clients know of; for reads the leader that is asked, `reader`, `known_then`, how many
-writes clients knew of when it was, and `answered`, how many reads were answered.
+In addition to the requirements of `quorate_invariants.raft`, the model provides `machine[i]`, the entries that server i
+has applied, and the `acknowledged` writes. Reads need `reader`, the leader serving the read; `known_then`, the number
+of writes acknowledged when the read began; and `answered`, the number of completed reads.
 """
 
 from __future__ import annotations
@@ -15,21 +15,21 @@ from quorate import invariant, reachable, step_invariant
 
 @invariant
 def machines_agree(m: Any) -> bool:
-    """No two servers have applied different entries at one index, nor has any client been told of another (figure 3,
-    State Machine Safety)."""
+    """The entries applied by all servers and the writes acknowledged to clients agree at every index (figure 3, State
+    Machine Safety)."""
     return all(
         agree(m.machine[i], m.machine[j]) and agree(m.machine[i], m.acknowledged) for i in m.Server for j in m.Server
     )
 
 
 def agree(a: Any, b: Any) -> bool:
-    """True if one of two sequences begins with the other."""
+    """True if one sequence is a prefix of the other."""
     return a[: min(len(a), len(b))] == b[: min(len(a), len(b))]
 
 
 @invariant
 def applied_is_committed(m: Any) -> bool:
-    """A state machine has entries of the server's log that it knows to be committed, and no others (section 5.3)."""
+    """A server's applied entries are a prefix of its committed log (section 5.3)."""
     return all(
         len(m.machine[i]) <= m.commit_index[i] and m.machine[i] == m.log[i][: len(m.machine[i])] for i in m.Server
     )
@@ -37,13 +37,13 @@ def applied_is_committed(m: Any) -> bool:
 
 @invariant
 def acknowledged_durable(m: Any) -> bool:
-    """Every write that a client was told of is in the logs of a majority, at its place (section 5.3)."""
+    """Every acknowledged write is stored at its index in the logs of a majority (section 5.3)."""
     return sum(1 for i in m.Server if m.log[i][: len(m.acknowledged)] == m.acknowledged) >= len(m.Server) // 2 + 1
 
 
 @step_invariant
 def linearizable_reads(old: Any, new: Any) -> bool:
-    """A read that is answered tells of every write that any client knew of when it began (section 8)."""
+    """A read reflects every write that was acknowledged before it began (section 8)."""
     return new.answered == old.answered or all(
         len(old.machine[i]) >= old.known_then for i in old.Server if i == old.reader
     )
@@ -57,19 +57,19 @@ def read_of_a_write(m: Any) -> bool:
 
 @reachable
 def write_acknowledged(m: Any) -> bool:
-    """Some client is told of its write (never so where the bounds allow no entry)."""
+    """Some write is acknowledged to its client (unreachable if the bounds allow no entries)."""
     return len(m.acknowledged) > 0
 
 
 @reachable
 def read_while_parted(m: Any) -> bool:
-    """A read of a write is answered while some servers are cut off, by a majority of the others."""
+    """A read is answered after a write while some servers are partitioned from the majority."""
     return m.partitions == 0 or len(m.Server) < 3 or (m.answered > 0 and len(m.acknowledged) > 0 and len(m.away) > 0)
 
 
 @reachable
 def leader_deposed_unknowing(m: Any) -> bool:
-    """A leader that is cut off is asked for a read, though another leads by now: it must not answer (thesis, 6.4)."""
+    """A partitioned leader receives a read after a newer leader is elected, and must not answer it (thesis, 6.4)."""
     return (
         m.partitions == 0
         or len(m.Server) < 3

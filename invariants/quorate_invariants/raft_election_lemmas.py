@@ -1,6 +1,6 @@
-"""Why an election has one winner at most, where every message that was ever sent is still there (Ongaro & Ousterhout,
-2014, section 5.2). The model has what `quorate_invariants.raft` asks for, the `votes` that a server counts, a
-`majority`, and the message Vote.
+"""Lemmas that make Raft's election safety inductive in a network that retains every message (Ongaro & Ousterhout, 2014,
+section 5.2). In addition to the requirements of `quorate_invariants.raft`, the model provides the `votes` that each
+server has counted, the quorum size `majority`, and Vote messages.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from quorate import invariant
 
 @invariant
 def votes_stand(m: Any) -> bool:
-    """Who has voted in a term has reached it, and while it stays there remembers for whom."""
+    """A server that sent a vote is in a later term, or is still in that term and remembers the vote."""
     return all(
         m.term[v.src] > v.term or (m.term[v.src] == v.term and m.voted_for[v.src] == v.dst)
         for v in m.network.of(m.Vote)
@@ -21,7 +21,7 @@ def votes_stand(m: Any) -> bool:
 
 @invariant
 def one_vote_sent(m: Any) -> bool:
-    """Nobody has voted for two in one term: it remembers its vote while it is there, and never comes back."""
+    """No server sends votes to two candidates in the same term."""
     return all(
         v.dst == w.dst
         for v in m.network.of(m.Vote)
@@ -42,5 +42,5 @@ def votes_are_known(m: Any) -> bool:
 
 @invariant
 def leaders_have_a_majority(m: Any) -> bool:
-    """A leader counts the votes of a majority."""
+    """A leader has counted votes from a majority."""
     return all(m.role[i] != m.Role.LEADER or len(m.votes[i]) >= m.majority for i in m.Server)

@@ -1,9 +1,9 @@
-"""Why Raft elects one leader a term, and why logs match: with these, election safety and log matching are inductive.
+"""Lemmas that make Raft's election safety and log matching inductive.
 
-No message is kept once it is received, and nobody writes down for whom it voted in an earlier term; so the lemmas say
-of the present state what the past leaves in it. They speak of no bound, and hold for any `max_term`. The model has
-what `quorate_invariants.raft` asks for, the `votes` that a server counts, a `majority`, and a network of Vote and
-AppendEntries. Sections are those of Ongaro & Ousterhout, 2014.
+Delivered messages are removed and votes of earlier terms are not recorded, so the lemmas refer to the current state
+only. They mention no bound and hold for any `max_term`. In addition to the requirements of `quorate_invariants.raft`,
+the model provides the `votes` that each server has counted, the quorum size `majority`, and Vote and AppendEntries
+messages. Section numbers refer to Ongaro & Ousterhout, 2014.
 """
 
 from __future__ import annotations
@@ -16,21 +16,21 @@ from quorate import invariant
 
 
 def counts(m: Any, i: Any, j: Any, t: int) -> bool:
-    """True if server i, standing or leading in a term, counts the vote of j. The votes of a follower mean nothing: they
-    are of an earlier election, and go when it next stands."""
+    """True if server i is a candidate or leader in term t and has counted j's vote. A follower's `votes` are left over
+    from an earlier election and are reset when it next campaigns."""
     return m.role[i] != m.Role.FOLLOWER and m.term[i] == t and j in m.votes[i]
 
 
 def knows_vote(m: Any, j: Any, i: Any, t: int) -> bool:
-    """True if server j has voted for i in a term and knows it, or has gone on to a later term."""
+    """True if server j is in term t and has voted for i, or has moved to a later term."""
     return m.term[j] > t or (m.term[j] == t and m.voted_for[j] == i)
 
 
 @invariant
 def votes_were_given(m: Any) -> bool:
-    """Whose vote is counted or on its way voted so, and has not voted otherwise in that term.
+    """Every vote that is counted or in transit matches the voter's `voted_for`, unless the voter's term is later.
 
-    It forgets its vote only when it goes on to a later term.
+    A server clears its vote only when it moves to a later term.
     """
     return all(
         knows_vote(m, j, i, m.term[i]) for i in m.Server for j in m.Server if counts(m, i, j, m.term[i])
@@ -39,9 +39,9 @@ def votes_were_given(m: Any) -> bool:
 
 @invariant
 def votes_are_counted_once(m: Any) -> bool:
-    """In one term the vote of a server is counted by, or on its way to, one candidate only.
+    """In each term, a server's vote is counted by or in transit to at most one candidate.
 
-    It remembers its vote for as long as it stays in the term, and gives none for a term that it has left.
+    A server remembers its vote throughout the term, and never votes in an earlier term.
     """
     return all(
         not (counts(m, i, j, m.term[i]) and counts(m, k, j, m.term[i]))
@@ -59,7 +59,7 @@ def votes_are_counted_once(m: Any) -> bool:
 
 @invariant
 def leaders_have_a_majority(m: Any) -> bool:
-    """A leader counts the votes of a majority: it became leader so, and votes are not taken back."""
+    """A leader has counted votes from a majority."""
     return all(m.role[i] != m.Role.LEADER or len(m.votes[i]) >= m.majority for i in m.Server)
 
 
@@ -67,8 +67,8 @@ def leaders_have_a_majority(m: Any) -> bool:
 
 
 def elected_or_beaten(m: Any, k: Any, t: int) -> bool:
-    """True if server k leads in a term, or cannot win the election of that term any more: those who voted for it or
-    still might are no majority."""
+    """True if server k is the leader of term t or can no longer win it, because it has left the term or too few servers
+    have voted or can still vote for it."""
     return (
         m.term[k] > t
         or (m.term[k] == t and m.role[k] == m.Role.LEADER)
@@ -86,9 +86,9 @@ def elected_or_beaten(m: Any, k: Any, t: int) -> bool:
 
 @invariant
 def entries_are_of_elected_leaders(m: Any) -> bool:
-    """Once there is an entry of a term, nobody else can become leader in it.
+    """Once an entry of a term exists, no other server can become leader in that term.
 
-    A leader made the entry, whose majority has no vote left to give in that term.
+    The entry was created by a leader, and the majority that elected it cannot vote again in that term.
     """
     return all(elected_or_beaten(m, k, e.term) for i in m.Server for e in m.log[i] for k in m.Server) and all(
         elected_or_beaten(m, k, e.term) for a in m.network.of(m.AppendEntries) for e in a.entries for k in m.Server
@@ -97,7 +97,7 @@ def entries_are_of_elected_leaders(m: Any) -> bool:
 
 @invariant
 def leaders_have_their_entries(m: Any) -> bool:
-    """A leader's log has every entry of its term, at its place: it made them all, and never drops one."""
+    """A leader's log contains every entry of its term at that entry's index."""
     return all(
         len(m.log[i]) > n and m.log[i][n].term == m.term[i]
         for i in m.Server
@@ -116,10 +116,10 @@ def leaders_have_their_entries(m: Any) -> bool:
 
 @invariant
 def appends_match_the_logs(m: Any) -> bool:
-    """An entry on its way is the same as one of its term at its place in any log or other message, and so is the term
-    of the entry before it: log matching for messages.
+    """Log matching extends to messages: an entry in transit equals every entry with the same index and term in any log
+    or message, and the preceding entries have the same term.
 
-    It was copied, with what stands before it, from the log of the leader that made it.
+    The entry and its predecessor's term were copied from the log of the leader that created it.
     """
     return all(
         all(

@@ -1,7 +1,7 @@
 """Rules of Raft's figure 2 as invariants (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm",
 2014).
 
-The model has what `quorate_invariants.raft` asks for, `match_index`, and flags that it sets when a handler breaks a
+The model extends the variables of `quorate_invariants.raft` with `match_index` and flags set when a handler breaks a
 rule: `ignored_term`, `ignored_leader`, `wrong_commit`, `used_stale_response` and `misjudged_prefix`.
 """
 
@@ -83,7 +83,7 @@ def followers_commit(m: Any) -> bool:
 
 @invariant
 def stale_responses_ignored(m: Any) -> bool:
-    """A response to a call of an earlier term does not count as an acknowledgement (section 5.1)."""
+    """A response to a call of an earlier term does not count as an acknowledgment (section 5.1)."""
     return not m.used_stale_response
 
 

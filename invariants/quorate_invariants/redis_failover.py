@@ -1,9 +1,9 @@
-"""What the failover of Redis Cluster promises (Redis Cluster Specification, "Configuration handling, propagation, and
+"""Properties of Redis Cluster failover (Redis Cluster Specification, "Configuration handling, propagation, and
 failovers").
 
-The model has nodes `N` with `current_epoch`, `config_epoch`, and `owner`: whom each takes to be the primary of the
-slots, itself if it is. At most `failures` nodes fail; there are `primaries`, who vote by an `AuthAck` in the `network`.
-The model says by `won(i, epoch)` whether a replica has the votes of a majority.
+The model provides nodes `N` with `current_epoch`, `config_epoch` and `owner`, the node that each considers the primary
+of the slots. At most `failures` nodes fail. The `primaries` vote by sending `AuthAck` over the `network`, and `won(i,
+epoch)` is true if replica i has a majority of their votes.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ def one_winner_per_epoch(m: Any) -> bool:
 
 @invariant
 def one_owner_per_config_epoch(m: Any) -> bool:
-    """A config epoch has one owner of the slots, for all who know it ("Configuration epoch": new and unique)."""
+    """Nodes with the same config epoch agree on the owner of the slots ("Configuration epoch": new and unique)."""
     return all(m.owner[i] == m.owner[j] for i in m.N for j in m.N if m.config_epoch[i] == m.config_epoch[j])
 
 
 @invariant
 def config_epoch_known(m: Any) -> bool:
-    """No node knows of a config epoch beyond its current epoch ("Cluster current epoch": every packet carries both)."""
+    """A node's config epoch never exceeds its current epoch ("Cluster current epoch": every packet carries both)."""
     return all(m.config_epoch[i] <= m.current_epoch[i] for i in m.N)
 
 
 @step_invariant
 def epochs_monotone(old: Any, new: Any) -> bool:
-    """No epoch that a node has stored ever goes back ("Cluster current epoch"; "Configuration epoch")."""
+    """A node's epochs never decrease ("Cluster current epoch"; "Configuration epoch")."""
     return all(
         old.current_epoch[i] <= new.current_epoch[i] and old.config_epoch[i] <= new.config_epoch[i] for i in new.N
     )
@@ -46,17 +46,17 @@ def has_majority(m: Any, i: Any, epoch: int) -> bool:
 
 @reachable
 def replica_promoted(m: Any) -> bool:
-    """A replica wins an election and claims the slots; where nothing fails, it need not."""
+    """A replica wins an election and claims the slots (if failures are allowed)."""
     return m.failures == 0 or any(m.owner[i] == i and has_majority(m, i, m.config_epoch[i]) for i in m.N)
 
 
 @reachable
 def old_primary_demoted(m: Any) -> bool:
-    """All nodes, the failed primary too, take a promoted replica for the owner ("How nodes rejoin the cluster")."""
+    """All nodes, including the failed primary, accept a promoted replica as owner ("How nodes rejoin the cluster")."""
     return any(all(m.owner[i] == k and m.config_epoch[i] > 0 for i in m.N) for k in m.N)
 
 
 @eventually_always
 def one_owner_in_the_end(m: Any) -> bool:
-    """In the end all agree on one owner of the slots ("Hash slots configuration propagation": last failover wins)."""
+    """All nodes eventually agree on the slots' owner ("Hash slots configuration propagation": last failover wins)."""
     return any(all(m.owner[i] == k for i in m.N) for k in m.N)

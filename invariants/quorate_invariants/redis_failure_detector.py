@@ -1,9 +1,9 @@
-"""What the failure detector of Redis Cluster promises (Redis Cluster Specification, "Failure detection").
+"""Properties of the Redis Cluster failure detector (Redis Cluster Specification, "Failure detection").
 
-The model has nodes `N`, some of which watch one other: `observes(i)`, with `flag[i]` of a `Flag`. It says by
-`flagged_lately(i)` whether a primary has had the watched one flagged within the time in which a report is valid; by
-`crashed` whether that one is down for good; and has the bounds `crashes` and `partitions`. Where one is 0, a witness
-that needs it is true from the start.
+The model provides nodes `N`. Those with `observes(i)` monitor one target node and keep a `Flag` for it in `flag[i]`.
+`flagged_lately(i)` is true if primary i flagged the target within the validity period of a failure report, and
+`crashed` if the target is permanently down. A witness is trivially true if the bound that it needs, `crashes` or
+`partitions`, is 0.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from quorate import eventually_always, reachable, step_invariant
 
 @step_invariant
 def fail_by_recent_majority(old: Any, new: Any) -> bool:
-    """A node is marked FAIL only when a majority of the primaries have flagged it lately ("Failure detection").
+    """A node is marked FAIL only if a majority of the primaries flagged it recently ("Failure detection").
 
-    That is for the first to mark it, and within the time in which a report is valid: others are told by a FAIL message.
+    This constrains only the first observer to set FAIL; the others learn of it from a FAIL message.
     """
     return (
         any(old.flag[i] == old.Flag.FAIL for i in old.N)
@@ -28,22 +28,22 @@ def fail_by_recent_majority(old: Any, new: Any) -> bool:
 
 @reachable
 def marked_fail(m: Any) -> bool:
-    """The watched node is marked FAIL by all, and is down."""
+    """Every observer marks the crashed target as FAIL."""
     return all_mark_fail(m) and (m.crashed or m.crashes == 0)
 
 
 @reachable
 def marked_in_error(m: Any) -> bool:
-    """The watched node is marked FAIL by all, and is up: it was parted from them."""
+    """Every observer marks the target as FAIL although it is only partitioned."""
     return m.partitions == 0 or (all_mark_fail(m) and not m.crashed)
 
 
 def all_mark_fail(m: Any) -> bool:
-    """True if all who watch have the flag FAIL."""
+    """True if every observer has set the FAIL flag."""
     return all(m.flag[i] == m.Flag.FAIL for i in m.N if m.observes(i))
 
 
 @eventually_always
 def right_view_in_the_end(m: Any) -> bool:
-    """In the end all agree: FAIL if the node is down, no flag if it is reachable ("Failure detection", liveness)."""
+    """Eventually every observer has FAIL for a crashed target and no flag otherwise ("Failure detection", liveness)."""
     return all(m.flag[i] == (m.Flag.FAIL if m.crashed else m.Flag.OK) for i in m.N if m.observes(i))

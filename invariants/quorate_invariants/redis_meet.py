@@ -1,8 +1,8 @@
-"""What the handshake of Redis Cluster promises (Redis Cluster Specification, "Node handshake").
+"""Properties of the Redis Cluster handshake (Redis Cluster Specification, "Node handshake").
 
-The model has nodes `N` and `link[i][j]` of a `Link`: what node i has with node j. It says by `joined(i, j)` whether
-commands of an administrator connect the two, directly or by way of others. It counts what goes wrong: MEETs without an
-answer, `lost` of at most `losses`; pings of strangers, `strayed` of at most `strays`.
+The model provides nodes `N`; `link[i][j]`, the `Link` state of node i toward node j; and `joined(i, j)`, true if
+administrator commands connect the two directly or transitively. It counts unanswered MEETs in `lost` (at most `losses`)
+and pings from unknown nodes in `strayed` (at most `strays`).
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from quorate import invariant, leads_to, reachable
 
 @invariant
 def clusters_stay_apart(m: Any) -> bool:
-    """A node knows only nodes that commands of an administrator have joined it with, by whatever detour."""
+    """A node knows only nodes that administrator commands have connected it to, directly or transitively."""
     return all(m.link[i][j] == m.Link.NONE or m.joined(i, j) for i in m.N for j in m.N)
 
 
 def all_joined(m: Any) -> bool:
-    """The commands of administrators make a connected graph."""
+    """The administrator commands form a connected graph."""
     return all(m.joined(i, j) for i in m.N for j in m.N)
 
 
@@ -33,5 +33,5 @@ joined_becomes_mesh = leads_to(all_joined, all_known)
 
 @reachable
 def meshed_in_spite(m: Any) -> bool:
-    """The cluster becomes a full mesh though all that can go wrong has gone wrong."""
+    """The cluster becomes a full mesh despite the maximum number of lost MEETs and stray pings."""
     return all_known(m) and m.lost == m.losses and m.strayed == m.strays

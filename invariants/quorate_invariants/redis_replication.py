@@ -1,8 +1,8 @@
-"""What Redis Cluster promises of writes, and what it does not (Redis Cluster Specification, "Write safety").
+"""Write safety properties of Redis Cluster (Redis Cluster Specification, "Write safety").
 
-The model has nodes `N` with `data`, the writes that each holds; `issued`, those that clients have made; `acknowledged`,
-those that they count on, as `wait` replicas have them; and says by `serves(i)` whether a node is the last that claimed
-the slots. Each node knows an `owner` of the slots, and is `cut_off` or not, as in `quorate_invariants.redis_failover`.
+The model provides nodes `N` with their `data`; the writes that clients have `issued`; those `acknowledged` after
+reaching `wait` replicas; and `serves(i)`, true if node i was the last to claim the slots. Each node also has an `owner`
+and a `cut_off` flag, as in `quorate_invariants.redis_failover`.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from quorate import invariant, reachable
 
 @invariant
 def acknowledged_write_kept(m: Any) -> bool:
-    """Who serves the slots has every write that was acknowledged: its data replaces that of all others in the end."""
+    """The node that serves the slots, whose data eventually replaces all other copies, has every acknowledged write."""
     return all(w in m.data[i] for i in m.N for w in m.acknowledged if m.serves(i))
 
 

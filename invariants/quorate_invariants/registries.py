@@ -1,9 +1,8 @@
-"""What a registry of services is for: its clients find the instances that run (Netflix OSS, wiki of Eureka; Apache
-Dubbo, "Architecture").
+"""Properties of service registries (Netflix OSS, wiki of Eureka; Apache Dubbo, "Architecture").
 
-With several servers, peers `Peer` of which some are `up`, each `lists` instances, of which some are `alive`. With one
-server, a `provider` has an address, the consumer has the one that it has `known` last, and the last call may have
-`failed`.
+A replicated registry provides `Peer`, the peers that are `up`, the instances that each peer `lists`, and those that are
+`alive`. A single registry provides the `provider` address, the consumer's cached address `known`, and `failed`, which
+is true if the last call failed.
 """
 
 from __future__ import annotations
@@ -15,29 +14,29 @@ from quorate import eventually_always, invariant, reachable
 
 @invariant
 def every_peer_lists_the_living(m: Any) -> bool:
-    """Whichever peer a client asks, it is told of every instance that is alive (and perhaps of dead ones)."""
+    """Every running peer lists every live instance, and possibly dead ones."""
     return all(m.alive <= m.lists[p] for p in m.up)
 
 
 @eventually_always
 def forgets_the_dead(m: Any) -> bool:
-    """In the end no peer lists an instance that is dead."""
+    """Eventually no running peer lists a dead instance."""
     return all(m.lists[p] <= m.alive for p in m.up)
 
 
 @invariant
 def calls_survive_outages(m: Any) -> bool:
-    """A call only fails if the provider has moved, whether or not the registry is up."""
+    """A call fails only if the provider has moved, even while the registry is down."""
     return not m.failed or m.provider > 0
 
 
 @eventually_always
 def finds_the_provider(m: Any) -> bool:
-    """In the end the consumer has the address of its provider."""
+    """The consumer eventually has its provider's current address."""
     return m.known == m.provider
 
 
 @reachable
 def moves_in_an_outage(m: Any) -> bool:
-    """The registry is down, and the consumer has an old address: there a call does fail."""
+    """The consumer has a stale address while the registry is down, so its calls fail."""
     return not m.registry_up and m.known is not None and m.known != m.provider

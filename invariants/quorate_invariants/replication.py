@@ -1,5 +1,5 @@
-"""What epidemic replication of versioned entries must satisfy (Demers et al., "Epidemic Algorithms for Replicated
-Database Maintenance", PODC 1987).
+"""Properties of epidemic replication of versioned entries (Demers et al., "Epidemic Algorithms for Replicated Database
+Maintenance", PODC 1987).
 
 The model has nodes `N`, each of which owns one entry, and `known[i][k]`: the version of k's entry that node i holds.
 """
@@ -13,13 +13,13 @@ from quorate import eventually_always, invariant, reachable, step_invariant
 
 @step_invariant
 def versions_monotone(old: Any, new: Any) -> bool:
-    """No node ever goes back to an older version (section 1.3: only a larger timestamp wins)."""
+    """A node's version of an entry never decreases (section 1.3: only a larger timestamp wins)."""
     return all(new.known[i][k] >= old.known[i][k] for i in new.N for k in new.N)
 
 
 @step_invariant
 def implements_anti_entropy(old: Any, new: Any) -> bool:
-    """Whatever changes is one entry, of which its owner makes the next version, or what one conversation brings."""
+    """Every change is either an owner's update of its own entry or the result of one exchange."""
     return (
         all(new.known[i] == old.known[i] for i in new.N)
         or any(updates(old, new, i) for i in new.N)
@@ -28,15 +28,15 @@ def implements_anti_entropy(old: Any, new: Any) -> bool:
 
 
 def updates(old: Any, new: Any, i: Any) -> bool:
-    """True if a node updates its own entry, and no more happens (section 1.1, Update)."""
+    """True if the step is exactly one update of node i's own entry (section 1.1, Update)."""
     return all(
         new.known[j][k] == (old.known[j][k] + 1 if j == i and k == i else old.known[j][k]) for j in new.N for k in new.N
     )
 
 
 def resolves(old: Any, new: Any, i: Any, j: Any) -> bool:
-    """True if node i calls node j, and no more happens: the one that is called comes to hold the newer versions of both
-    (push), the one that calls does (pull), or either (push-pull; section 1.3, ResolveDifference)."""
+    """True if the step is exactly one exchange in which node i contacts node j. The newer versions go to j (push), to i
+    (pull) or to both (push-pull; section 1.3, ResolveDifference)."""
     return all(
         new.known[n][k]
         == (
@@ -51,7 +51,7 @@ def resolves(old: Any, new: Any, i: Any, j: Any) -> bool:
 
 @invariant
 def owner_is_ahead(m: Any) -> bool:
-    """No node holds a newer version of an entry than its owner: gossip invents nothing."""
+    """No node holds a newer version of an entry than its owner does."""
     return all(m.known[i][k] <= m.known[k][k] for i in m.N for k in m.N)
 
 

@@ -1,7 +1,7 @@
-"""What proposers and learners of Paxos come to know (Lamport, "Paxos Made Simple", 2001).
+"""Properties of Paxos proposers and learners (Lamport, "Paxos Made Simple", 2001).
 
-The model has proposers, numbered from 1, with `phase`, `number`, `promises` and `latest`; and learners with what they
-have `heard` and `learned`. Quorums are of `majority`.
+The model provides proposers, numbered from 1, with `phase`, `number`, `promises` and `latest`; learners with `heard`
+and `learned`; and the quorum size `majority`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ def numbers_are_distinct(m: Any) -> bool:
 
 @reachable
 def value_taken_up(m: Any) -> bool:
-    """A proposer asks for the value of another, if there is one, since acceptors have reported it."""
+    """A proposer adopts another proposer's value that acceptors reported (if there are several proposers)."""
     return m.proposers == 1 or any(
         m.phase[p] == m.Phase.PROPOSING and m.latest[p] is not None and m.latest[p].val != p for p in m.Proposer
     )
@@ -27,7 +27,7 @@ def value_taken_up(m: Any) -> bool:
 
 @reachable
 def majorities_are_enough(m: Any) -> bool:
-    """All have learned the value, though nobody has heard more than a majority."""
+    """Every learner learns the value although no proposer or learner has heard from more than a bare majority."""
     return (
         all(m.learned[k] is not None for k in m.Learner)
         and all(len(m.promises[p]) <= m.majority for p in m.Proposer)

@@ -1,4 +1,4 @@
-"""The promises of the textbook, for the variables of any model.
+"""Templates for standard properties, applicable to the variables of any model.
 
 Each function takes variables of a model, or methods that return such values, and returns a property:
 
@@ -16,7 +16,7 @@ from quorate.language.collections import Map, Seq, Set
 from quorate.language.declarations import Bool, Int, Option
 from quorate.language.property_templates import Takes, property_template, step_property_template
 
-# What the promises take. Those that speak of one value ask each value of a Map.
+# Argument types of the templates. With `each`, a template over one value applies to every value of a Map.
 Number: TypeAlias = Annotated[Any, Takes("an Int, or a Map to Int", (Int,), each=True)]
 Choice: TypeAlias = Annotated[Any, Takes("an Option, or a Map to Option", (Option,), each=True)]
 Elements: TypeAlias = Annotated[Any, Takes("a Set, or a Map to Set", (Set,), each=True)]
@@ -33,7 +33,7 @@ Logs: TypeAlias = Annotated[Any, Takes("a Map to Seq", ((Map, Seq),))]
 
 @property_template("invariant")
 def mutual_exclusion(holds: Members) -> bool:
-    """At most one holds it at a time.
+    """At most one process holds the lock at a time.
 
     Dijkstra, "Solution of a Problem in Concurrent Programming Control", CACM 8(9), 1965: one process at a time is in
     its critical section.
@@ -43,7 +43,7 @@ def mutual_exclusion(holds: Members) -> bool:
 
 @property_template("invariant")
 def readers_or_writer(reading: Members, writing: Members) -> bool:
-    """Many may read at a time, or one may write.
+    """A writer excludes all readers and all other writers.
 
     Courtois, Heymans & Parnas, "Concurrent Control with Readers and Writers", CACM 14(10), 1971.
     """
@@ -52,7 +52,7 @@ def readers_or_writer(reading: Members, writing: Members) -> bool:
 
 @property_template("invariant")
 def no_circular_wait(waits_for: Choices) -> bool:
-    """Nobody waits for itself, directly or by way of others: there is no deadlock, even among a few."""
+    """The wait-for graph has no cycle, so no group of processes is deadlocked."""
     for start in waits_for:
         at = waits_for[start]
         for _ in waits_for:
@@ -68,17 +68,17 @@ def no_circular_wait(waits_for: Choices) -> bool:
 
 @property_template("invariant")
 def agreement(decided: Choices) -> bool:
-    """No two decide differently.
+    """No two processes decide different values.
 
-    Lamport, "Paxos Made Simple", 2001, section 2.1: only a single value is chosen. Of an atomic commitment it says that
-    nobody commits while another aborts.
+    Lamport, "Paxos Made Simple", 2001, section 2.1: only a single value is chosen. For atomic commitment, this means
+    that no participant commits while another aborts.
     """
     return all(decided[i] is None or decided[j] is None or decided[i] == decided[j] for i in decided for j in decided)
 
 
 @property_template("invariant")
 def validity(decided: Choices, proposed: Members) -> bool:
-    """Only what was proposed is decided.
+    """Every decided value was proposed.
 
     Lamport, "Paxos Made Simple", 2001, section 2.1.
     """
@@ -87,13 +87,13 @@ def validity(decided: Choices, proposed: Members) -> bool:
 
 @property_template("eventually")
 def all_decide(decided: Choices) -> bool:
-    """Everyone decides in the end."""
+    """Every process eventually decides."""
     return all(decided[i] is not None for i in decided)
 
 
 @step_property_template
 def never_changes_once_set(old: Choice, new: Choice) -> bool:
-    """What is set once stays as it is: a decision is final."""
+    """The value never changes once it is set."""
     return old is None or new == old
 
 
@@ -102,55 +102,55 @@ def never_changes_once_set(old: Choice, new: Choice) -> bool:
 
 @property_template("invariant")
 def at_most_once(count: Number) -> bool:
-    """It happens at most once."""
+    """The counted event happens at most once."""
     return count <= 1
 
 
 @step_property_template
 def never_decreases(old: Number, new: Number) -> bool:
-    """It never goes back.
+    """The value never decreases.
 
-    So must terms, epochs and versions; of what a client has seen it is called monotonic reads (Terry et al., "Session
-    Guarantees for Weakly Consistent Replicated Data", PDIS 1994).
+    Use it for terms, epochs and versions. Applied to the version that a client has seen, it is monotonic reads (Terry
+    et al., "Session Guarantees for Weakly Consistent Replicated Data", PDIS 1994).
     """
     return new >= old
 
 
 @step_property_template
 def only_grows(old: Elements, new: Elements) -> bool:
-    """Nothing is ever taken out."""
+    """No element is ever removed from the set."""
     return old <= new
 
 
 @step_property_template
 def append_only(old: Log, new: Log) -> bool:
-    """What was written stays at its place: entries are only added, at the end."""
+    """The sequence changes only by appending entries."""
     return new[: len(old)] == old
 
 
 @step_property_template
 def conserved(old: Numbers, new: Numbers) -> bool:
-    """The sum stays the same: nothing is lost, and nothing is made."""
+    """The sum of the values never changes."""
     return sum(new.values()) == sum(old.values())
 
 
 @property_template("invariant")
 def no_lost_update(counter: Number, done: Members) -> bool:
-    """The counter is as high as the number of those who have added 1.
+    """The counter equals the number of completed increments.
 
     Berenson et al., "A Critique of ANSI SQL Isolation Levels", SIGMOD 1995: phenomenon P4.
     """
     return counter == len(done)
 
 
-# -- copies
+# -- replicas
 
 
 @property_template("eventually_always")
 def all_converge(copies: Copies) -> bool:
-    """In the end all copies are the same, and stay so.
+    """All copies eventually become equal and stay equal.
 
-    Vogels, "Eventually Consistent", CACM 52(1), 2009. It holds only if the changes end.
+    Vogels, "Eventually Consistent", CACM 52(1), 2009. The property assumes that updates eventually stop.
     """
     return all(copies[i] == copies[j] for i in copies for j in copies)
 
@@ -166,7 +166,7 @@ def strong_convergence(received: Copies, copies: Copies) -> bool:
 
 @property_template("invariant")
 def total_order(delivered: Logs) -> bool:
-    """All deliver the same messages in the same order, some further than others.
+    """Of any two delivery sequences, one is a prefix of the other.
 
     Défago, Schiper & Urbán, "Total Order Broadcast and Multicast Algorithms: Taxonomy and Survey", 2003.
     """
@@ -183,7 +183,7 @@ def total_order(delivered: Logs) -> bool:
 
 @property_template("invariant")
 def election_safety(leads: Members, term: Numbers) -> bool:
-    """No two lead in the same term.
+    """No two servers are leader in the same term.
 
     Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3.
     """
@@ -192,7 +192,7 @@ def election_safety(leads: Members, term: Numbers) -> bool:
 
 @property_template("invariant")
 def log_matching(log: Logs) -> bool:
-    """Logs with an entry of the same index and term are the same up to there.
+    """Logs that have an entry with the same index and term are identical up to that entry.
 
     Ongaro & Ousterhout, 2014, figure 3. The entries are records with a `term`.
     """
@@ -207,9 +207,9 @@ def log_matching(log: Logs) -> bool:
 
 @property_template("invariant")
 def state_machine_safety(log: Logs, committed: Numbers) -> bool:
-    """No two hold different entries committed at one index.
+    """No two servers commit different entries at the same index.
 
-    Ongaro & Ousterhout, 2014, figure 3. `committed` is how many entries each knows to be committed.
+    Ongaro & Ousterhout, 2014, figure 3. `committed` is each server's commit index: its number of committed entries.
     """
     return all(
         log[i][: min(committed[i], committed[j])] == log[j][: min(committed[i], committed[j])] for i in log for j in log

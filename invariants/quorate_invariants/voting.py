@@ -1,7 +1,7 @@
-"""What acceptors that vote in ballots must do (Lamport's TLA+ module `Voting` in the TLA+ Examples).
+"""Properties of ballot-based voting (Lamport's TLA+ module `Voting` in the TLA+ Examples).
 
-The model has acceptors with `promised` and the set of their `votes`, each of a `bal` and a `val`; quorums are of
-`majority`, and it says by `chosen_in(ballot, value)` whether one has voted for the value there.
+The model provides acceptors with `promised` and a set of `votes` (each with `bal` and `val`), the quorum size
+`majority`, and `chosen_in(ballot, value)`, which is true if a quorum voted for the value in that ballot.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ def one_value_per_ballot(m: Any) -> bool:
 
 @invariant
 def votes_follow_quorums(m: Any) -> bool:
-    """For each vote there is a quorum that votes below its ballot no more, and has never done so, or the latest time
-    for the same value (ShowsSafeAt; Paxos Made Simple, section 2.2, P2c)."""
+    """For every vote, some quorum has promised its ballot, and that quorum's latest earlier vote, if any, is for the
+    same value (ShowsSafeAt; Paxos Made Simple, section 2.2, P2c)."""
     return all(
         any(shown_safe(m, b, v, c) for c in range(-1, b))
         for b in m.Ballot
@@ -32,13 +32,13 @@ def votes_follow_quorums(m: Any) -> bool:
 
 
 def shown_safe(m: Any, b: int, v: Any, c: int) -> bool:
-    """True if a quorum has promised ballot b and not voted from c up to there, of which one has voted for the value in
-    c, unless c is -1."""
+    """True if a quorum has promised ballot b and cast no vote strictly between c and b, and either c is -1 or one of
+    its members voted for v in c."""
     silent = {a for a in m.Acceptor if m.promised[a] >= b and not any(c < vote.bal < b for vote in m.votes[a])}
     return len(silent) >= m.majority and (c == -1 or any(m.Vote(bal=c, val=v) in m.votes[a] for a in silent))
 
 
 @reachable
 def choice_repeated(m: Any) -> bool:
-    """A value that is chosen is chosen again in a higher ballot: nothing else is safe there (SafeAt)."""
+    """A chosen value is chosen again in a higher ballot, where no other value is safe (SafeAt)."""
     return any(m.chosen_in(b, v) and m.chosen_in(c, v) for v in m.Value for b in m.Ballot for c in m.Ballot if b < c)

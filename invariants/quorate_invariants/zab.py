@@ -1,7 +1,7 @@
-"""What Zab promises (Junqueira, Reed, Serafini, "Zab: High-performance broadcast for primary-backup systems", 2011).
+"""Properties of Zab (Junqueira, Reed, Serafini, "Zab: High-performance broadcast for primary-backup systems", 2011).
 
-The model has servers `Server` with `history`, and `committed`, the longest history that was ever committed, in
-`committed_epoch`. It says by `is_established(i)` whether a server leads and a quorum has taken over its history.
+The model provides `Server`, `history`, the longest history ever `committed`, and its `committed_epoch`.
+`is_established(i)` is true if server i is a leader whose history a quorum has adopted.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from quorate import invariant, reachable, step_invariant
 
 @invariant
 def committed_transaction_kept(m: Any) -> bool:
-    """An established leader has what was committed in its epoch or before (primary integrity)."""
+    """An established leader has every transaction committed in its epoch or earlier (primary integrity)."""
     return all(
         m.history[i][: len(m.committed)] == m.committed
         for i in m.Server
@@ -23,7 +23,7 @@ def committed_transaction_kept(m: Any) -> bool:
 
 @invariant
 def one_leader_per_epoch(m: Any) -> bool:
-    """No two servers lead established in the same epoch (phase 1: epochs are unique)."""
+    """No two servers are established leaders in the same epoch (phase 1: epochs are unique)."""
     return not any(
         i != j and m.is_established(i) and m.is_established(j) and m.accepted_epoch[i] == m.accepted_epoch[j]
         for i in m.Server
@@ -33,7 +33,7 @@ def one_leader_per_epoch(m: Any) -> bool:
 
 @step_invariant
 def committed_grows(old: Any, new: Any) -> bool:
-    """What has been committed stays so, in its order (total order)."""
+    """The sequence of committed transactions is append-only (total order)."""
     return new.committed[: len(old.committed)] == old.committed
 
 
@@ -45,8 +45,8 @@ def committed_in_last_epoch(m: Any) -> bool:
 
 @reachable
 def committed_by_quorum(m: Any) -> bool:
-    """A transaction is committed in the epoch in which it was proposed though a server has not even heard of that epoch
-    (if there is one beside a quorum)."""
+    """A transaction is committed in the epoch that proposed it, although some server has not accepted that epoch (if a
+    quorum is smaller than the ensemble)."""
     return m.majority == len(m.Server) or (
         len(m.committed) > 0
         and m.committed[len(m.committed) - 1] == m.committed_epoch

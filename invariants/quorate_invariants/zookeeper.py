@@ -1,9 +1,9 @@
-"""What a client of ZooKeeper may rely on (Hunt et al., "ZooKeeper: Wait-free Coordination for Internet-scale Systems",
-USENIX ATC 2010, sections 2.2 to 2.4), and what it may not.
+"""Guarantees that ZooKeeper does and does not give its clients (Hunt et al., "ZooKeeper: Wait-free Coordination for
+Internet-scale Systems", USENIX ATC 2010, sections 2.2 to 2.4).
 
-A model has some of these: servers `Server` with `applied[s]`, the number of writes that s has, and the number of those
-that are `committed`; what the client has `seen`, the `answer` to its last read, and the write that this had to return;
-a node whose `value` changes, and a watch on it; a counter that clients read and write back.
+Each model provides a subset of: `Server`, with the number of writes `applied[s]` and the number `committed`; the state
+that the client has `seen`, the `answer` to its last read, and the write `due` for that read; a watched znode with a
+changing `value`; and a counter that clients update by read-modify-write.
 """
 
 from __future__ import annotations
@@ -27,37 +27,37 @@ def on_a_majority(m: Any) -> bool:
 
 @invariant
 def reads_are_fresh(m: Any) -> bool:
-    """A read returns every write that was committed before it began. ZooKeeper does not promise this (section 2.3)."""
+    """A read reflects every write committed before it began. ZooKeeper does not guarantee this (section 2.3)."""
     return m.answer is None or m.answer >= m.due
 
 
 @invariant
 def fresh_after_sync(m: Any) -> bool:
-    """A read after a sync returns every write that was committed before the sync (section 2.3)."""
+    """A read after a sync reflects every write committed before the sync (section 2.3)."""
     return not m.syncs or m.answer is None or m.answer >= m.due
 
 
 @invariant
 def writes_any_time(m: Any) -> bool:
-    """Once it has taken a write, there is always a leader to take the next one. ZooKeeper does not promise this."""
+    """After the first write, there is always a leader to accept the next. ZooKeeper does not guarantee this."""
     return m.committed == 0 or m.leader is not None
 
 
 @always_eventually
 def leader_comes(m: Any) -> bool:
-    """Whenever there is no leader, one is elected. This takes a majority of servers that are up (section 4.2)."""
+    """Whenever there is no leader, one is eventually elected, provided that a majority is up (section 4.2)."""
     return m.leader is not None
 
 
 @invariant
 def told_before_seen(m: Any) -> bool:
-    """A client that waits for a watch is told of a change before it sees the new value (section 2.3)."""
+    """A client with a watch is notified of a change before it sees the new value (section 2.3)."""
     return not m.surprised
 
 
 @eventually_always
 def sees_the_last_value(m: Any) -> bool:
-    """When the changes end, the client comes to see the last value."""
+    """Once changes stop, the client eventually sees the last value."""
     return m.seen == m.value
 
 
@@ -69,11 +69,11 @@ def hears_of_a_change(m: Any) -> bool:
 
 @invariant
 def nothing_lost(m: Any) -> bool:
-    """The counter is as high as the number of clients that have added 1."""
+    """The counter equals the number of clients that have incremented it."""
     return m.values[m.version] == len(m.done)
 
 
 @reachable
 def all_count(m: Any) -> bool:
-    """Every client can add 1."""
+    """Every client can increment the counter."""
     return len(m.done) == m.clients

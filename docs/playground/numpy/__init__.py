@@ -1,7 +1,7 @@
-"""The part of NumPy that properties of runs need, in plain Python, for there is no NumPy for browsers on PyPI.
+"""A pure-Python subset of NumPy for checking temporal properties, because PyPI has no NumPy wheel for browsers.
 
-Arrays have one dimension. An operation that is not here is an error. An element costs a hundred times what it costs in
-NumPy, which matters little for as many states as a browser can search.
+Arrays are one-dimensional, and unsupported operations raise an error. Each element costs about 100 times as much as in
+NumPy, which is acceptable for the state spaces that a browser can search.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ SIZES = {"?": 1, "B": 1, "H": 2, "I": 4, "Q": 8, "q": 8}
 
 
 class Kind(int):
-    """A type of elements. Called, it gives a number of that type, which is any int here."""
+    """An element type (dtype). Calling it returns a plain int."""
 
     name: str
 
     def __new__(cls, name: str) -> Kind:
-        """The type with a name of NumPy's."""
+        """Create the type with the given NumPy name."""
         kind = super().__new__(cls, SIZES[FORMATS[name]])
         kind.name = name
         return kind
@@ -39,21 +39,21 @@ intp = int64
 
 
 class Address:
-    """What `array.ctypes` is."""
+    """The type of `array.ctypes`."""
 
     def __init__(self, data: int) -> None:
         self.data = data
 
 
 class ndarray:  # noqa: N801 - NumPy's name
-    """An array over memory, which a slice of it shares."""
+    """An array backed by a buffer that its slices share."""
 
     def __init__(self, memory: memoryview) -> None:
         self.memory = memory
 
     @property
     def ctypes(self) -> Address:
-        """Where it lies."""
+        """The address of the buffer."""
         if not self.memory:
             return Address(0)
         return Address(ctypes.addressof(ctypes.c_char.from_buffer(self.memory.cast("B"))))
@@ -65,7 +65,7 @@ class ndarray:  # noqa: N801 - NumPy's name
         return iter(self.memory)
 
     def tolist(self) -> list[Any]:
-        """Its elements."""
+        """Return the elements as a list."""
         return self.memory.tolist()
 
     def __getitem__(self, index: Any) -> Any:
@@ -92,11 +92,11 @@ class ndarray:  # noqa: N801 - NumPy's name
             self.memory[place] = one
 
     def _each(self, operation: Callable[[Any, Any], Any], other: Any, kind: str | None = None) -> ndarray:
-        """An operation on each element, with that of another array in its place or with one number."""
+        """Apply an operation elementwise, with another array or a scalar as the second operand."""
         if isinstance(other, ndarray):
             _same_length(self, other)
         wider = max(self, other, key=_rank) if isinstance(other, ndarray) else self
-        # a number makes an array of truth values one of numbers
+        # A numeric operand promotes a Boolean array to integers.
         is_number = not isinstance(other, ndarray) and wider.memory.format == "?" and not isinstance(other, bool)
         found = ("B" if other < 256 else "H") if is_number else wider.memory.format
         return _made(map(operation, self, other if isinstance(other, ndarray) else repeat(other)), kind or found)
@@ -138,7 +138,7 @@ class ndarray:  # noqa: N801 - NumPy's name
         return _made(map(operator.not_, self), "?")
 
     def astype(self, kind: Kind) -> ndarray:
-        """Only what multiplies states with a formula asks for it, and for much that is not here."""
+        """Unsupported: only the product with an LTL automaton calls this, and it needs much more of NumPy."""
         message = "this formula about runs is too much for a page in a browser"
         raise UsageError(message, hint="quorate check decides it, where Quorate is installed")
 
@@ -151,12 +151,12 @@ class ndarray:  # noqa: N801 - NumPy's name
         return all(self)
 
     def sum(self) -> int:
-        """The sum."""
+        """Return the sum of the elements."""
         return sum(self)
 
 
 def zeros(length: int, kind: Kind | type[bool]) -> ndarray:
-    """An array of zeros."""
+    """Return an array of zeros."""
     return _zeros(length, "?" if kind is bool else FORMATS[kind.name])
 
 
@@ -164,51 +164,51 @@ empty = zeros
 
 
 def ones(length: int, kind: type[bool]) -> ndarray:
-    """An array of truth values, all true."""
+    """Return a Boolean array of true values."""
     assert kind is bool
     return _made(repeat(True, length), "?")
 
 
 def arange(length: int) -> ndarray:
-    """The numbers below `length`."""
+    """Return the integers from 0 to `length - 1`."""
     return _made(range(length), "q")
 
 
 def array(values: int | Iterable[int], kind: Kind = int64) -> Any:
-    """An array of some numbers; one number stands for itself."""
+    """Return an array of the values, or a scalar unchanged."""
     return values if isinstance(values, int) else _made(values, FORMATS[kind.name])
 
 
 def frombuffer(values: bytes, kind: type[bool]) -> ndarray:
-    """An array of truth values."""
+    """Return a Boolean array of the given bytes."""
     assert kind is bool
     return _made(map(bool, values), "?")
 
 
 def flatnonzero(values: ndarray) -> ndarray:
-    """The positions of the elements that are not zero."""
+    """Return the indices of the nonzero elements."""
     return _made(compress(range(len(values)), values), "q")
 
 
 def argmax(values: ndarray) -> int:
-    """The position of the first element that is true."""
+    """Return the index of the first true element."""
     assert values.memory.format == "?"
     return next((place for place, value in enumerate(values) if value), 0)
 
 
 def count_nonzero(values: ndarray) -> int:
-    """The number of elements that are not zero."""
+    """Count the nonzero elements."""
     return sum(map(bool, values))
 
 
 class Reduced:
-    """An operation on truth values, for any number of arrays."""
+    """A Boolean operation that can be reduced over any number of arrays."""
 
     def __init__(self, together: Callable[[Iterable[Any]], bool]) -> None:
         self.together = together
 
     def reduce(self, arrays: Iterable[ndarray]) -> ndarray:
-        """The array with the result for each place."""
+        """Combine the arrays elementwise."""
         return _made(map(self.together, zip(*arrays, strict=True)), "?")
 
 
@@ -221,7 +221,7 @@ def copyto(to: ndarray, value: int) -> None:
 
 
 def searchsorted(ordered: ndarray, values: Any, side: str = "left") -> Any:
-    """Where one value, or each of some, belongs in an array that is in order."""
+    """Return the insertion index in a sorted array for one value, or for each of several."""
     place = {"left": bisect_left, "right": bisect_right}[side]
     if isinstance(values, ndarray):
         return _made((place(ordered.memory, value) for value in values), "q")
@@ -229,7 +229,7 @@ def searchsorted(ordered: ndarray, values: Any, side: str = "left") -> Any:
 
 
 def _zeros(length: int, code: str) -> ndarray:
-    # there is no memory of no size
+    # A buffer cannot have size zero.
     memory = memoryview((ctypes.c_uint8 * max(8, length * SIZES[code]))()).cast("B").cast(code)
     return ndarray(memory[:length])
 

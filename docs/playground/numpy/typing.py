@@ -1,4 +1,4 @@
-"""What annotations name."""
+"""Stand-ins for the `numpy.typing` names used in annotations."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any
 
 
 class NDArray:
-    """An array, of whatever type."""
+    """An array of any element type."""
 
     def __class_getitem__(cls, kind: Any) -> type[NDArray]:
         return cls
