@@ -17,9 +17,10 @@ from quorate.data.errors import QuorateError
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_model
 
-PAGE = Path(__file__).parents[2] / "docs" / "reference" / "language" / "index.md"
+FOLDER = Path(__file__).parents[2] / "docs" / "reference" / "language"
+PAGES = "\n".join(page.read_text() for page in sorted(FOLDER.glob("*.md")))
 PREAMBLE = "from enum import Enum\nfrom quorate import *\n"
-EXAMPLES = re.findall(r"```python\n(# (\d+) states.*?)```", PAGE.read_text(), re.DOTALL)
+EXAMPLES = re.findall(r"```python\n(# (\d+) states.*?)```", PAGES, re.DOTALL)
 
 
 def name_of(example: str) -> str:
@@ -58,7 +59,7 @@ def example_file(tmp_path: Path):
 CONSTRUCTS = set(quorate.__all__) - {"Model", "check", "State", "Transition", "Property"}
 
 
-def test_the_page_has_an_example_for_each_construct():
+def test_the_pages_have_an_example_for_each_construct():
     text = "".join(example for example, _ in EXAMPLES)
     for construct in CONSTRUCTS:
         assert re.search(rf"\b{construct}\b", text), construct
@@ -80,11 +81,11 @@ LIMITS = {
     "possible elements of a `Set` without a capacity": lambda n: Set(Int(1, n), init=set()),
     "`capacity` of a `Set` or `Bag`": lambda n: Set(Bool(), capacity=n, init=set()),
     "`max_len` of a `Seq`": lambda n: Seq(Bool(), n, init=()),
-    "the bounds of an `Int`, up or down from zero": lambda n: Int(-n, n, init=0),
+    "absolute value of an `Int` bound": lambda n: Int(-n, n, init=0),
 }
 
 
-@pytest.mark.parametrize(("what", "limit"), re.findall(r"^\| (.+) \| ([0-9*]+) \|$", PAGE.read_text(), re.MULTILINE))
+@pytest.mark.parametrize(("what", "limit"), re.findall(r"^\| (.+) \| ([0-9*]+) \|$", PAGES, re.MULTILINE))
 def test_documented_limit_is_accepted_and_one_more_is_rejected(what, limit):
     declaration = LIMITS[what]
     base, _, exponent = limit.partition("**")
@@ -100,13 +101,13 @@ def test_documented_limit_is_accepted_and_one_more_is_rejected(what, limit):
 
 
 def test_every_limit_is_documented():
-    assert all(f"| {what} |" in PAGE.read_text() for what in LIMITS)
+    assert all(f"| {what} |" in PAGES for what in LIMITS)
 
 
 def test_interactive_session_passes_as_a_doctest(example_file):
-    session = re.search(r"```pycon\n(.*?)```", PAGE.read_text(), re.DOTALL)
+    session = re.search(r"```pycon\n(.*?)```", PAGES, re.DOTALL)
     counter = example_file(next(example for example, _ in EXAMPLES if name_of(example) == "Counter"))
-    test = doctest.DocTestParser().get_doctest(session[1], {"Counter": counter}, "language.md", str(PAGE), 0)
+    test = doctest.DocTestParser().get_doctest(session[1], {"Counter": counter}, "actions.md", str(FOLDER), 0)
     assert doctest.DocTestRunner().run(test).failed == 0
 
 

@@ -14,7 +14,7 @@ from quorate.language.loading.finder import find_model
 PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "property-templates.md").read_text()
 PREAMBLE = "from quorate import *\nfrom quorate_invariants import *\n"
 EXAMPLES = re.findall(r"```python\n(# (\d+) states: ([^\n]*)\nclass (\w+).*?)```", PAGE, re.DOTALL)
-PROMISES = quorate_invariants.__all__
+TEMPLATES = quorate_invariants.__all__
 
 
 def shortest_break(model, prop):
@@ -51,7 +51,7 @@ def test_example_has_the_documented_violations(example, count, broken, name, tmp
             assert isinstance(result.verdict, Holds)
 
 
-@pytest.mark.parametrize("name", PROMISES)
+@pytest.mark.parametrize("name", TEMPLATES)
 def test_each_template_is_in_the_table_and_has_an_example(name):
     [parameters] = re.findall(rf"^\| `{name}\((.*)\)` \|", PAGE, re.MULTILINE)
     actual = list(inspect.signature(getattr(quorate_invariants, name)).parameters)

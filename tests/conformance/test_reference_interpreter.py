@@ -23,8 +23,9 @@ from quorate.data.errors import LoadError
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Violated
 
-PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "language" / "index.md").read_text()
-EXAMPLES = re.sub("#.*", "", " ".join(re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)))
+REFERENCE = Path(__file__).parents[2] / "docs" / "reference" / "language"
+PAGES = "\n".join(page.read_text() for page in sorted(REFERENCE.glob("*.md")))
+EXAMPLES = re.sub("#.*", "", " ".join(re.findall(r"```python\n(.*?)```", PAGES, re.DOTALL)))
 # Documented constructs that are excluded: those for variants and for analyses other than `check`.
 UNKNOWN = {"with_faults", "violates", "chance", "expected", "refines"}
 LANGUAGE = {name for name in quorate.__all__ if re.search(rf"\b{name}\b", EXAMPLES)} - UNKNOWN
@@ -262,8 +263,8 @@ any all sum min max len abs range int set super require within
 
 @pytest.mark.slow
 def test_random_models_cover_the_whole_language(probe, programs, folder):
-    """They use every name, method and construct in docs/reference/language/index.md, and every operator."""
-    methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGE))
+    """They use every name, method and construct in docs/reference/language/, and every operator."""
+    methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGES))
     assert {"issubset", "pop", "items", "send"} <= methods
     missing = {*methods, *BODIES.split(), *LANGUAGE}
     operators = {*OPERATORS, *COLLECTION_OPERATORS}
