@@ -80,8 +80,9 @@ def only_written_key(action: ir.ActionIR, variable: int) -> ir.Local | None:
         if isinstance(node, ir.Store | ir.Update) and node.target.variable == variable
     }
     assigned = {node.slot for node in body_nodes if isinstance(node, ir.Assign | ir.For)}
-    match [key for path in keys for key in path]:
-        case [(ir.Local(slot=slot) as key, _)] if slot in {choice.slot for choice in action.choices} - assigned:
+    # A write to the whole map has an empty path, and may change every cell.
+    match list(keys):
+        case [[(ir.Local(slot=slot) as key, _)]] if slot in {choice.slot for choice in action.choices} - assigned:
             return key
     return None
 

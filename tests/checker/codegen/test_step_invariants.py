@@ -121,3 +121,17 @@ def test_step_invariant_verdict_matches_python(condition, by_key, beforehand, by
     assert [only_written_key(compiled, 0) is not None for compiled in system.actions] == [True, False]
     verdict = quorate.check(Asked()).properties[0].verdict
     assert isinstance(verdict, Holds if all(condition(old, new) for old, new in steps()) else Violated)
+
+
+def test_action_that_stores_the_whole_map_and_one_cell_is_checked_at_every_key():
+    class Reset(Model):
+        N = Node(2)
+        has = Map(N, Int(0, 2), init=0)
+        properties = [step_invariant(never_falls)]
+
+        @action(i=N)
+        def take_over(self, i):
+            self.has = {j: 0 for j in self.N}
+            self.has[i] = 1
+
+    quorate.check(Reset()).assert_violates("never_falls")

@@ -284,3 +284,25 @@ def test_explanation_keeps_the_negation_of_a_condition():
     # Regression test: the explanation for `never_on` claimed that `self.is_on` was false when it was true.
     reasons = {item.name: item.verdict.trace.reasons[0] for item in check(Lamp()).properties}
     assert reasons == {"never_on": "not_(on)", "never_broken": "not_(broken)", "stays_whole": "not_(broken)"}
+
+
+@pytest.mark.parametrize(
+    ("atoms", "bits", "expected"),
+    [(40, 2, Holds), (65, 2, Inconclusive), pytest.param(17, 17, Inconclusive, marks=pytest.mark.slow)],
+)
+def test_formula_with_many_atoms_is_decided_or_refused(atoms, bits, expected, cache):
+    """An alphabet has room for 64 atoms and 65,536 valuations."""
+    text = "".join(f"def bit_{n}(m):\n    return (m.word >> {n % bits}) & 1 == 1\n\n\n" for n in range(atoms))
+    first, *others = list(exec_source(text, f"<{atoms} bits>", {}).values())[1:]
+
+    class Wide(Model):
+        word = Int(0, 2**bits - 1, init=0)
+        claim = or_(*others, always(implies(first, always(first))))
+
+        @action(bit=Int(0, bits - 1))
+        def set_bit(self, bit):
+            self.word = self.word | (1 << bit)
+
+    verdict = verdicts(check(Wide(), cache_dir=cache))["claim"]
+    assert isinstance(verdict, expected)
+    assert expected is Holds or verdict.why == FormulaTooLong()

@@ -24,7 +24,7 @@ MAX_BRANCHES = 1000
 
 
 class AutomatonTooLarge(Exception):  # noqa: N818 - an outcome, not an error
-    """The automaton of a formula would exceed `MAX_BRANCHES` or `MAX_ACCEPTANCE_SETS`."""
+    """The automaton of a formula would exceed a limit on its branches, acceptance sets, states or alphabet."""
 
 
 class BuchiEdge(NamedTuple):

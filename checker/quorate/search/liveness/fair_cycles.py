@@ -51,7 +51,7 @@ class CycleQueryBuilder:
         self.pruned: StateMask = (graph.live & np.uint8(StateFlags.PRUNED)) != 0
 
     def build_query(self, formula: Formula, truth: Mapping[Predicate, StateMask]) -> FairCycleQuery:
-        """Build the query for a formula, given where each condition is true. Raises StopAtLimit as `ProductGraph` does."""
+        """Build the query for a formula, given where each condition is true. Raises StopAtLimit, AutomatonTooLarge."""
         graph, search = self.graph, self.graph.search
         starts = np.arange(search.level_ends[0] if search.level_ends else graph.state_count)
         while formula.operator == "always":

@@ -12,25 +12,35 @@ from numpy.typing import NDArray
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.language.properties.ltl import Formula
 from quorate.search.limits import StopAtLimit
-from quorate.search.liveness.buchi import BuchiAutomaton, BuchiEdge
+from quorate.search.liveness.buchi import AutomatonTooLarge, BuchiAutomaton, BuchiEdge
 from quorate.search.liveness.graph import AcceptanceBits, StateMask, TransitionGraph, addresses
 from quorate.search.liveness.product_codegen import ProductCell, ProductKernel
 
 MAX_DENSE_ATOMS = 8
 """Up to this many atoms, every valuation gets a letter. With more, only the valuations that occur do."""
+MAX_ATOMS = 64
+"""The number of atoms whose values fit in one 64-bit valuation."""
+MAX_TABLE_SIZE = 1 << 16
+"""The limit on letters and on entries, which the generated code numbers with 16 bits."""
 
 
 class Alphabet:
     """The automaton's input alphabet: each letter numbers a valuation of the atoms, and each state has one."""
 
     def __init__(self, atoms: Sequence[Formula], truth: Mapping[Formula, StateMask], state_count: int) -> None:
+        """Raises AutomatonTooLarge if there are too many atoms or valuations."""
+        if len(atoms) > MAX_ATOMS:
+            raise AutomatonTooLarge
         codes: NDArray[Any] = np.zeros(state_count, np.uint16 if len(atoms) <= MAX_DENSE_ATOMS else np.uint64)
         for number, formula in enumerate(atoms):
             codes |= truth[formula].astype(codes.dtype) << codes.dtype.type(number)
-        self.valuations = list(range(1 << len(atoms)))
-        if len(atoms) > MAX_DENSE_ATOMS:
+        if len(atoms) <= MAX_DENSE_ATOMS:
+            self.valuations = list(range(1 << len(atoms)))
+        else:
             distinct, codes = np.unique(codes, return_inverse=True)
             self.valuations = distinct.tolist()
+        if len(self.valuations) > MAX_TABLE_SIZE:
+            raise AutomatonTooLarge
         self.letters = codes.astype(np.uint16)
 
     def matching_letters(self, transition: BuchiEdge) -> list[bool]:
@@ -49,13 +59,15 @@ class ProductGraph(TransitionGraph):
         starts: NDArray[np.intp],
         cache_dir: Path | None,
     ) -> None:
-        """Raises StopAtLimit if the product would exceed the memory limit."""
+        """Raises StopAtLimit if the product would exceed the memory limit, and AutomatonTooLarge."""
         self.search, self.label_ranges, self.code, self.graph = graph.search, graph.label_ranges, graph.code, graph
         edges = [t for row in (buchi.start, *buchi.transitions) for t in row]
         entries = {key: number for number, key in enumerate(dict.fromkeys((t.target, t.acceptance) for t in edges))}
         entry_count, letter_count = len(entries), len(alphabet.valuations)
-        ids = np.zeros(graph.state_count * entry_count, np.uint32)
+        if entry_count > MAX_TABLE_SIZE:
+            raise AutomatonTooLarge
         max_nodes = graph.state_count * entry_count
+        ids = np.zeros(max_nodes, np.uint32)
         self.node_state: NDArray[np.uint32] = np.empty(max_nodes, np.uint32)
         self.node_entry: NDArray[np.uint16] = np.empty(max_nodes, np.uint16)
         stutters, offsets = np.zeros(max_nodes, np.uint8), np.zeros(max_nodes + 1, np.uint64)
