@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import reduce
 
-from quorate.codegen.llvm.module import I64, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, Value, boolean, i64
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import (
     WORD,
@@ -30,6 +30,13 @@ def rank_range(kind: Type, option: int | None) -> tuple[Type, int]:
     assert isinstance(kind.element, UnionType)
     message = kind.element.options[option]
     return message, kind.element.offsets[message.name]
+
+
+def _element_type(kind: Type) -> Type:
+    """Return the element type of a collection, or of the queues in a map."""
+    kind = kind.value_type if isinstance(kind, MapType) else kind
+    assert isinstance(kind, SetType | BagType | SeqType)
+    return kind.element
 
 
 class CollectionEmitter(SortedSlotEmitter):
@@ -174,15 +181,15 @@ class CollectionEmitter(SortedSlotEmitter):
 
     def contains(self, ref: PackedRef, item: Value) -> Value:
         kind, b = ref.type, self.b
-        element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
+        element = _element_type(kind)
         if element.cardinality == 0:
             return boolean(False)
         if kind.has_bits:
             address, shift = self.locate_bit(ref, self.rank(element, item))
-            return b.trunc(b.lshr(b.load(address), shift), boolean(True).type)
+            return b.trunc(b.lshr(b.load(address), shift), I1)
         if has_few_slots(kind):
             return b.icmp_unsigned("!=", self.count(ref, item), i64(0))
-        is_present = b.variable(boolean(True).type, boolean(False))
+        is_present = b.variable(I1, boolean(False))
         with b.region("found") as leave, self.each_element(ref) as other, b.if_(self.equal(element, other, item)):
             is_present.set(boolean(True))
             b.branch(leave)
@@ -190,13 +197,12 @@ class CollectionEmitter(SortedSlotEmitter):
 
     def count(self, ref: PackedRef, item: Value) -> Value:
         kind = ref.type
-        element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
         if has_few_slots(kind):
             b, code = self.b, self.wrap_some(slot_kind(kind), item)
             return reduce(b.add, (b.zext(b.icmp_unsigned("==", c, code), I64) for c in self.load_slots(ref)), i64(0))
         total = self.b.variable(I64, i64(0))
         with self.each_element(ref) as other:
-            total.add(self.b.zext(self.equal(element, other, item), I64))
+            total.add(self.b.zext(self.equal(_element_type(kind), other, item), I64))
         return total.get()
 
     def length(self, ref: PackedRef) -> Value:
@@ -286,7 +292,7 @@ class CollectionEmitter(SortedSlotEmitter):
                 difference = b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word)))
                 excess = b.or_(excess, difference)
             return b.icmp_unsigned("==", excess, i64(0))
-        result = b.variable(boolean(True).type, boolean(True))
+        result = b.variable(I1, boolean(True))
         with self.each_element(left) as element:
             result.set(b.and_(result.get(), self.contains(right, element)))
         return result.get()

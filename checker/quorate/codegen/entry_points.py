@@ -138,8 +138,7 @@ class ActionEmitter(EntryPointEmitter):
             with b.if_(b.icmp_signed(">", self.filled.get(), fill_limit), likely=False):
                 b.branch(self.finish)
             source = b.gep(store, b.mul(state, i64(words)))
-            for word in range(words):
-                b.store_at(self.old, word, b.load_at(source, word))
+            b.copy_words(self.old, source, words)
             self.stutter_flags = b.gep(stutter, b.mul(b.sub(state, strip), i64(len(self.invariants))), I8)
             for position, (table, _, row) in self.pair_rows.items():
                 row.set(table.load_row(b, b.load_at(self.stutter_flags, position, I8)))
@@ -282,8 +281,7 @@ class ActionEmitter(EntryPointEmitter):
         """Emit one step: copy the state, consume the received message, run the body and output the successor."""
         b = self.b
         self.frame.states = (self.new, self.old)
-        for word in range(self.layout.words):
-            b.store_at(self.new, word, b.load_at(self.old, word))
+        b.copy_words(self.new, self.old, self.layout.words)
         with b.region("disabled") as self.disabled:
             if queue is not None:
                 offset = b.sub(b.ptrtoint(queue.address, I64), b.ptrtoint(self.old, I64))
@@ -337,8 +335,7 @@ class ActionEmitter(EntryPointEmitter):
         with b.if_(needs_check, likely=False if position in self.pair_rows else None):
             # Pass copies, so that the states themselves can stay in registers.
             for copy, source in zip(self.copies, (self.old, self.new), strict=True):
-                for word in range(self.layout.words):
-                    b.store_at(copy, word, b.load_at(source, word))
+                b.copy_words(copy, source, self.layout.words)
             value = b.call(invariant.function, [*self.copies, flags])
             with b.if_(b.icmp_unsigned("!=", value, i64(StepResult.HOLDS)), likely=False):
                 with b.if_(b.icmp_unsigned("==", value, i64(StepResult.VIOLATED))):
@@ -348,8 +345,7 @@ class ActionEmitter(EntryPointEmitter):
 
     def write_successor(self, slot: Value) -> None:
         target = self.b.gep(self.buffer, self.b.mul(slot, i64(self.layout.words)))
-        for word in range(self.layout.words):
-            self.b.store_at(target, word, self.b.load_at(self.new, word))
+        self.b.copy_words(target, self.new, self.layout.words)
 
     def renumber_versions(self, slot: Value) -> None:
         """Replace each version by its rank in the successor at buffer position `slot`."""
@@ -410,8 +406,7 @@ class StateScanEmitter(EntryPointEmitter):
         end = self.load_job(Job.END)
         with b.region("done") as self.done, b.while_(lambda: b.icmp_unsigned("<", self.current.get(), end)):
             source = b.gep(store, b.mul(self.current.get(), i64(words)))
-            for word in range(words):
-                b.store_at(self.state, word, b.load_at(source, word))
+            b.copy_words(self.state, source, words)
             self.visit_state()
             self.current.add(i64(1))
         self.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))

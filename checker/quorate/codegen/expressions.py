@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from quorate.codegen.collections import CollectionEmitter
 from quorate.codegen.coverage_codegen import CoverageRecorder
@@ -406,7 +405,7 @@ class ExpressionEmitter(CollectionEmitter):
 
     def emit_comprehension(self, node: ir.Fold) -> Value:
         ref = self.allocate_zeroed(node.type)
-        kind: Any = node.type
+        kind = node.type
         with self.nested_loops(node.loops):
             value = self.emit(node.element)
             if isinstance(kind, MapType):

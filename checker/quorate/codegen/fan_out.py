@@ -11,7 +11,7 @@ from quorate.language.types import MapType
 
 def max_fan_out(action: ir.ActionIR) -> int:
     """Return the maximum number of steps that `action` can take from one state."""
-    return math.prod((_max_domain_size(choice.domain) for choice in action.choices), start=1)
+    return math.prod(_max_domain_size(choice.domain) for choice in action.choices)
 
 
 def _max_domain_size(domain: ir.Domain) -> int:

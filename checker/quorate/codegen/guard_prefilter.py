@@ -92,7 +92,7 @@ def emit_prefilters(
     plans: Sequence[CoveragePlan],
 ) -> PrefilterFunction:
     """Add the function that evaluates the prefilters in `tests`, keyed by action index, to `module`."""
-    b, (job, out) = begin_function(module, "gates", VOID, job=POINTER, out=POINTER)
+    b, (job, out) = begin_function(module, "prefilters", VOID, job=POINTER, out=POINTER)
     b.function.attributes.append("noinline")
     entries = list(tests.items())
     variables = {index for _, p in entries for index in read_set((p.bag, *(c.condition for c in p.conditions)))}

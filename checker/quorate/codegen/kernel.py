@@ -45,7 +45,7 @@ class Kernel:
         cache_dir: Path | None = None,
     ) -> None:
         """`compile_code(quick=...)` returns the system's machine code, unoptimized if `quick`. `cache_dir` caches the
-        code that is shared between models (see `build_search`)."""
+        code that is shared between models."""
         self.system, self.layout, self.cache_dir = system, layout, cache_dir
         self.codec = StateCodec(system.variables, layout)
         self.coverage_plans = plan_coverage(system)

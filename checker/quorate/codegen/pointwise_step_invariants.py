@@ -97,7 +97,7 @@ def emit_pair_table(
     if not kind.value_type.is_scalar or width(kind.value_type) > MAX_CELL_BITS or conditions > MAX_TABLE_CONDITIONS:
         return None
     table = module.global_array(f"pairs_{name}", 1 << conditions)
-    stutter = module.global_array(f"still_{name}", 1)
+    stutter = module.global_array(f"stutter_{name}", 1)
     with table_initializer(module, f"pairs_{name}") as b:
         _PairTableFiller(b, system, layout, variable).emit_body(step, table, stutter, conditions)
     return CellPairTable(variable, kind, table, stutter)

@@ -44,8 +44,7 @@ def node_may_fail(node: Any) -> bool:
 
 def is_always_defined(node: ir.Operate) -> bool:
     """Return True if the range of the second operand excludes division by zero and negative shift counts."""
-    row = OPERATORS[node.operator]
-    if row.precondition is None:
+    if OPERATORS[node.operator].precondition is None:
         return True
     kind = node.arguments[1].type
     assert isinstance(kind, IntType)

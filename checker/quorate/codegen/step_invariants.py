@@ -1,4 +1,4 @@
-"""Code generation for step invariants: one function `step_K(old, new, known)` each, called during expansion.
+"""Code generation for step invariants: one function `step_K(old, new, flags)` each, called during expansion.
 
 Most steps change little, so an invariant is evaluated only on steps that change the bits it reads from the new state.
 On other steps it has the same value as on the stuttering step, which is computed once per state (`Job.STUTTER`). If it
@@ -90,10 +90,10 @@ def _reads_old_state_only(fold: ir.Fold) -> bool:
 
 
 class StepInvariantEmitter(StatementEmitter):
-    """Emitter of `step_K(old, new, known)`, which takes two state addresses and the old state's `Job.STUTTER` byte."""
+    """Emitter of `step_K(old, new, flags)`, which takes two state addresses and the old state's `Job.STUTTER` byte."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
-        b, (old, new, self.flags) = begin_function(module, f"step_{number}", I64, old=POINTER, new=POINTER, known=I8)
+        b, (old, new, self.flags) = begin_function(module, f"step_{number}", I64, old=POINTER, new=POINTER, flags=I8)
         self.property = system.properties[number]
         super().__init__(b, system, layout, EmitFrame((new, old), self.property.locals, self.emit_fault))
         self.coverage = CoverageRecorder(b, CoveragePlan(0, ()))
@@ -156,7 +156,7 @@ class StepInvariantEmitter(StatementEmitter):
 
 
 def emit_step_invariants(module: Module, system: ir.System, layout: StateLayout) -> tuple[EmittedStepInvariant, ...]:
-    """Add `step_K(old, new, known) -> StepResult` to `module` for each step invariant K of the system."""
+    """Add `step_K(old, new, flags) -> StepResult` to `module` for each step invariant K of the system."""
     emitters = {
         index: StepInvariantEmitter(module, system, layout, index)
         for index, prop in enumerate(system.properties)
@@ -184,7 +184,7 @@ def emit_stutter_check(
     It writes one byte per state and step invariant. Bit 0 is set if the invariant holds on the stuttering step, and the
     higher bits hold the values of its precomputed quantifiers.
     """
-    b, (job,) = begin_function(module, "still", VOID, job=POINTER)
+    b, (job,) = begin_function(module, "check_stuttering", VOID, job=POINTER)
     store, stutter = (b.load_at(job, int(cell), POINTER) for cell in (Job.STORE, Job.STUTTER))
     first, end = (b.load_at(job, int(cell)) for cell in (Job.FIRST, Job.END))
     with b.for_range(first, end) as state:

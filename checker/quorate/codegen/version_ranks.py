@@ -28,12 +28,11 @@ from quorate.language.types import (
 
 
 def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], layout: StateLayout) -> Function | None:
-    """Return `ranks(state)`, which renumbers the versions in a packed state, emitting it on first use. Return None if
-    the state has no versions."""
+    """Return `renumber_versions(state)`, emitting it on first use, or None if the state has no versions."""
     counters = [(name, kind) for name, kind in variables if isinstance(kind, GivenType)]
-    if not counters or "ranks" in module.functions:
-        return module.functions.get("ranks")
-    b, (state,) = begin_function(module, "ranks", VOID, state=POINTER)
+    if not counters or "renumber_versions" in module.functions:
+        return module.functions.get("renumber_versions")
+    b, (state,) = begin_function(module, "renumber_versions", VOID, state=POINTER)
     b.function.attributes.append("noinline")
     for name, counter in counters:
         emitter = _VersionRankEmitter(b, counter.of)
@@ -148,7 +147,6 @@ class _VersionRankEmitter(CollectionEmitter):
             inner = self.spill(kind.element, element)
             self._traverse(inner, visit, writes=writes)
             if writes:
-                address, shift = self.locate_bit(rebuilt, self.rank(kind.element, self.load(inner)))
-                self.b.store(self.b.or_(self.b.load(address), self.b.shl(i64(1), shift)), address)
+                self.add(rebuilt, self.load(inner), lambda _: None)
         if writes:
             self.store(ref, self.load(rebuilt))

@@ -109,7 +109,7 @@ def how_likely(
             model=type(model).__name__,
             parameters=model.parameter_values,
             schedule=schedule,
-            answers=tuple(solver.answer(prop) for prop in selected),
+            answers=tuple(solver.solve(prop) for prop in selected),
             states=run.search.store.count,
             steps=explored.graph.edge_count,
             cuts=collect_cuts(model, run.kernel, run.search, run.initial.cuts),
@@ -187,7 +187,7 @@ class _MdpPropertySolver:
     ) -> None:
         self.explored, self.conditions, self.schedulers, self.runs = explored, conditions, schedulers, runs
 
-    def answer(self, prop: MdpQuery) -> Answer:
+    def solve(self, prop: MdpQuery) -> Answer:
         goal = self.conditions[prop.predicate]
         horizon = None if prop.within is None else evaluate_constant(prop.within, self.explored.model.parameters_in_use)
         curve = tuple(self._cumulative_curve(prop, goal, horizon))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, TypeAlias
 
@@ -113,7 +113,7 @@ class SparseMdp:
         empty, outside_goal = np.zeros(len(self.owner), bool), ~goal[self.owner]
         if scheduler is MdpScheduler.MIN:
             # Greatest fixed point: repeatedly drop the choices that may leave the candidate set.
-            sure, safe = np.ones(self.state_count, bool), outside_goal
+            sure = np.ones(self.state_count, bool)
             while True:
                 safe = outside_goal & _reduce_rows(np.logical_and, sure[self.weights.indices], self.weights.indptr)
                 reached = self.may_reach(goal, empty, safe, MdpScheduler.MAX)
@@ -126,12 +126,8 @@ class SparseMdp:
         return sure, outside_goal & sure[self.owner]
 
     def restrict_to(self, choices: Mask) -> SparseMdp:
-        return replace(
-            self,
-            weights=self.weights[choices],
-            owner=self.owner[choices],
-            rates=self.rates[choices],
-            groups=self.groups[choices],
+        return SparseMdp(
+            self.weights[choices], self.owner[choices], self.rates[choices], self.groups[choices], self.strong
         )
 
     def maximal_end_components(self, inside: Mask, allowed: Mask) -> tuple[Ints, Mask]:
@@ -164,13 +160,7 @@ class SparseMdp:
         rows = self.weights[order]
         weights = csr_array((rows.data, state_map[rows.indices], rows.indptr), rows.shape)
         weights.sum_duplicates()
-        return replace(
-            self,
-            weights=weights,
-            owner=state_map[self.owner[order]],
-            rates=self.rates[order],
-            groups=self.groups[order],
-        )
+        return SparseMdp(weights, state_map[self.owner[order]], self.rates[order], self.groups[order], self.strong)
 
 
 def reduce_choices(values: Floats, starts: Ints, shares: Floats, scheduler: MdpScheduler) -> Floats:

@@ -59,8 +59,7 @@ class ExploredMdp:
         """Return the MDP and the action index of each choice (-1 for initial choices)."""
         graph, labels = self.graph, _LabelTable(self)
         label = graph.labels[: graph.edge_count]
-        counts = graph.offsets[1:].astype(np.int64) - graph.offsets[:-1].astype(np.int64)
-        key = np.repeat(np.arange(graph.state_count), counts) * labels.count + labels.choice_ids[label]
+        key = graph.edge_sources() * labels.count + labels.choice_ids[label]
         edges = np.flatnonzero(labels.weights[label])
         if (np.diff(key[edges]) < 0).any():
             edges = edges[np.argsort(key[edges], kind="stable")]
@@ -71,7 +70,7 @@ class ExploredMdp:
         for row in rows:
             ends.append(ends[-1] + len(row))
         initial = np.array([pair for row in rows for pair in row.items()], np.int64).reshape(-1, 2)
-        fairness = FairnessGroups(self.system, graph.label_ranges, self._fairness_constraints(), self.model).fairness
+        fairness = FairnessGroups(self.system, graph.label_ranges, self._fairness_constraints(), self.model).table
         mdp = SparseMdp.from_csr(
             np.concatenate([labels.weights[label], initial[:, 1]]),
             np.concatenate([np.where(targets == NO_TARGET, self.sink, targets), initial[:, 0]]),
@@ -127,12 +126,9 @@ class _LabelTable:
     def __init__(self, explored: ExploredMdp) -> None:
         label_ranges = explored.graph.label_ranges
         size = sum(label.size for label in label_ranges)
-        self.choice_ids, self.weights, self.rates = (
-            np.zeros(size, np.int64),
-            np.ones(size, np.int64),
-            np.ones(size, np.int64),
-        )
-        self.deterministic, self.actions = np.ones(size, bool), np.zeros(size, np.int64)
+        self.choice_ids, self.actions = np.zeros(size, np.int64), np.zeros(size, np.int64)
+        self.weights, self.rates = np.ones(size, np.int64), np.ones(size, np.int64)
+        self.deterministic = np.ones(size, bool)
         self.count = 0
         scale = math.lcm(*(action.rate.denominator for action in explored.action_by_name.values()))
         for number, label in enumerate(label_ranges):

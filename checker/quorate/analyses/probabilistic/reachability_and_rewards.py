@@ -52,9 +52,9 @@ def bounded_reach(
 def expected_reward(mdp: SparseMdp, goal: Mask, unknown: Mask, counted: Mask, scheduler: MdpScheduler) -> ValueBounds:
     """Return the expected number of `counted` choices until the goal; infinite if it may never be reached."""
     value = _solve_reward(mdp, goal, counted, scheduler)
-    return (
-        ValueBounds(_solve_reward(mdp, goal | unknown, counted, scheduler).low, value.high) if unknown.any() else value
-    )
+    if not unknown.any():
+        return value
+    return ValueBounds(_solve_reward(mdp, goal | unknown, counted, scheduler).low, value.high)
 
 
 def _solve_reward(mdp: SparseMdp, goal: Mask, counted: Mask, scheduler: MdpScheduler) -> ValueBounds:

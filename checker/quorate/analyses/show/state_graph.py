@@ -38,8 +38,9 @@ def state_graph(
     Temporal properties are also checked, and the cycles of their counterexamples are marked. The code compiled for that
     is cached in `cache_dir`, as in `check`.
 
-    Raises LoadError if the model does not compile, `TooManyStatesError` if it has more than `max_states` states, UsageError
-    if an expression or the trace does not fit the model, and KeyboardInterrupt if `interrupted` returns True.
+    Raises LoadError if the model does not compile, `TooManyStatesError` if it has more than `max_states` states,
+    UsageError if an expression or the trace does not fit the model, and KeyboardInterrupt if `interrupted` returns
+    True.
     """
     build = as_build(model, cache_dir)
     model = build.model

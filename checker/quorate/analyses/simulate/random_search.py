@@ -75,13 +75,13 @@ class RandomWalkSearch(BreadthFirstSearch):
             for number, event in results.witnesses.items():
                 if number not in tally.witnesses:
                     tally.witnesses[number] = self._store_path(self._path_to_event(block, event))
-            if results.found is not None:
-                failure = WalkFailure(self._path_to_event(block, results.found), results.found.violation)
+            if results.failure is not None:
+                failure = WalkFailure(self._path_to_event(block, results.failure), results.failure.violation)
             now = time.perf_counter()
             if now - self.last_report >= PROGRESS_SECONDS:
                 self.last_report = now
                 self.on_walks(self.walk_statistics(now - self.start_time))
-            is_last = results.found is not None or self.totals.walks == self.max_walks or self._should_stop()
+            is_last = results.failure is not None or self.totals.walks == self.max_walks or self._should_stop()
             if self.kernel.code.quick and self._is_long() and not is_last:
                 self._optimize_kernel()
         totals = self.totals
@@ -109,7 +109,7 @@ class RandomWalkSearch(BreadthFirstSearch):
             reached: list[tuple[int, PackedPath]] = []
             for block, results in pool.run_blocks(blocks, self._should_stop):
                 yield block, results
-                if results.found is not None:
+                if results.failure is not None:
                     return
                 for stage, number in enumerate(self.stages[block.stage :], start=block.stage + 1):
                     if number in results.witnesses:
@@ -167,9 +167,8 @@ class RandomWalkSearch(BreadthFirstSearch):
         idle = write_set(tuple(action.body for action in system.actions if is_switched_off(model, action)))
         names = [system.variables[index][0] for index in idle]
         names += hidden_variables(model)
-        return (
-            tuple(name for name in constant_variables(self.kernel, bits) if name not in names) if self.initial else ()
-        )
+        constant = constant_variables(self.kernel, bits) if self.initial else ()
+        return tuple(name for name in constant if name not in names)
 
     @property
     def finished(self) -> bool:
@@ -177,7 +176,7 @@ class RandomWalkSearch(BreadthFirstSearch):
         out before the first step."""
         totals = self.totals
         has_ended = not self.initial or totals.ended or any(totals.cuts) or any(totals.dropped)
-        return totals.found is None and not any(totals.counts) and bool(has_ended)
+        return totals.failure is None and not any(totals.counts) and bool(has_ended)
 
     @property
     def generated(self) -> int:

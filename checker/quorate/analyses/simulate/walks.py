@@ -15,6 +15,7 @@ from operator import add, or_
 from queue import SimpleQueue
 from typing import Any
 
+from quorate.analyses.simulate.shrink import PackedState
 from quorate.analyses.simulate.walks_codegen import WalkCell, compile_walk_kernel
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
@@ -39,7 +40,7 @@ class WalkEvent:
 
 @dataclass(frozen=True)
 class WalkResults:
-    """The results of a block of walks: the first violation (`found`), `witnesses` by property, and statistics.
+    """The results of a block of walks: the first violation (`failure`), `witnesses` by property, and statistics.
 
     `counts`, `cuts`, `dropped` and `coverage` are as in `quorate.codegen.kernel_abi`. `taken` counts steps by action,
     `changed` has the state bits that ever changed, `longest` is the length of the longest walk, and `ended` counts the
@@ -47,7 +48,7 @@ class WalkResults:
     """
 
     walks: int
-    found: WalkEvent | None
+    failure: WalkEvent | None
     witnesses: dict[int, WalkEvent]
     longest: int
     ended: int
@@ -70,7 +71,7 @@ class WalkResults:
         }
         return WalkResults(
             walks=self.walks + other.walks,
-            found=self.found or other.found,
+            failure=self.failure or other.failure,
             witnesses=other.witnesses | self.witnesses,
             longest=max(self.longest, other.longest),
             ended=self.ended + other.ended,
@@ -95,7 +96,7 @@ class WalkBlock:
 
     first: int
     count: int
-    starts: Sequence[tuple[int, ...]]
+    starts: Sequence[PackedState]
     stage: int = 0
     rare: frozenset[int] = frozenset()
 
@@ -114,12 +115,12 @@ class Walker:
         self.origins = (ctypes.c_uint64 * (capacity + 1))()
         self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()
         invariants = sum(prop.kind == "step_invariant" for prop in system.properties)
-        self.still = (ctypes.c_uint8 * (STRIP * invariants))()
+        self.stutter_flags = (ctypes.c_uint8 * (STRIP * invariants))()
         self.counters = tuple((ctypes.c_uint64 * size)() for size in _counter_sizes(kernel))
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         arrays: dict[Job, Any] = {
             Job.STORE: self.states, Job.LIVE: self.live, Job.BUFFER: self.buffer, Job.ORIGINS: self.origins,
-            Job.STUTTER: self.still,
+            Job.STUTTER: self.stutter_flags,
             **dict(zip((Job.COUNTS, Job.PRUNED, Job.DROPPED, Job.COVERAGE), self.counters, strict=False)),
         }  # fmt: skip
         for cell, array in arrays.items():
@@ -149,7 +150,7 @@ class Walker:
             block.count, self.failure, witnesses, longest, self.ended, **{name: tuple(c) for name, c in arrays}
         )
 
-    def replay_walk(self, block: WalkBlock, walk: int, steps: int) -> list[tuple[int, ...]]:
+    def replay_walk(self, block: WalkBlock, walk: int, steps: int) -> list[PackedState]:
         """Return the packed states of one walk of a block, up to and including the state after `steps` steps."""
         progress = islice(self._step_in_lockstep(replace(block, first=walk, count=1)), steps + 1)
         return [tuple(self.states[: self.words]) for _ in progress]
@@ -275,7 +276,7 @@ class WalkerPool:
                         return
                     oldest, future = in_flight.popleft()
                     yield oldest, future.result()
-                    if future.result().found is not None:
+                    if future.result().failure is not None:
                         return
             finally:
                 done = True

@@ -78,7 +78,7 @@ def _emit_begin(module: Module, words: int) -> None:
         count=I64,
         seed=I64,
         starts=POINTER,
-        several=I64,
+        start_count=I64,
     )
     with b.for_range(0, count) as slot:
         number = b.add(first, slot)

@@ -253,6 +253,11 @@ class LLVMBuilder:
         """Emit `base[index] = value`, using the value's type as the element type."""
         self.store(value, self.gep(base, index, value.type))
 
+    def copy_words(self, target: Value, source: Value, count: int) -> None:
+        """Emit an unrolled copy of `count` 64-bit words."""
+        for word in range(count):
+            self.store_at(target, word, self.load_at(source, word))
+
     # --- single instructions
 
     add, sub, mul = _binary_op("add"), _binary_op("sub"), _binary_op("mul")
@@ -304,9 +309,8 @@ class LLVMBuilder:
         both = "{i64, i1}"
         self.module.declare("llvm.smul.with.overflow.i64", both, "i64, i64")
         pair = self._call("llvm.smul.with.overflow.i64", both, [left, right]).name
-        return self.emit_value(I64, f"extractvalue {both} {pair}, 0"), self.emit_value(
-            I1, f"extractvalue {both} {pair}, 1"
-        )
+        product = self.emit_value(I64, f"extractvalue {both} {pair}, 0")
+        return product, self.emit_value(I1, f"extractvalue {both} {pair}, 1")
 
     def prefetch(self, address: Value) -> None:
         """Prefetch the cache line at `address`. An invalid address does not trap."""
@@ -323,7 +327,7 @@ class LLVMBuilder:
     def store_if_zero(self, address: Value, value: Value) -> Value:
         """Emit an atomic 32-bit compare-and-swap from zero to `value`, and return its success flag."""
         return self.call_intrinsic(
-            "claim",
+            "store_if_zero",
             I1,
             {"address": address, "value": value},
             "%both = cmpxchg ptr %address, i32 0, i32 %value monotonic monotonic",

@@ -15,9 +15,9 @@ def add_words(b: LLVMBuilder, sums: Value, addends: Value, count: int) -> None:
     b.call_intrinsic(
         f"add_words.{count}",
         VOID,
-        {"sums": sums, "more": addends},
+        {"sums": sums, "addends": addends},
         f"%left = load {kind}, ptr %sums, align 8",
-        f"%right = load {kind}, ptr %more, align 8",
+        f"%right = load {kind}, ptr %addends, align 8",
         f"%both = add {kind} %left, %right",
         f"store {kind} %both, ptr %sums, align 8",
         "ret void",
@@ -28,7 +28,7 @@ def copy_and_compare(b: LLVMBuilder, source: Value, compared: Value, target: Val
     """Copy `count` words to both `compared` and `target`; return an i1 that is true if `compared` changed."""
     kind = f"<{count} x i64>"
     return b.call_intrinsic(
-        f"copy_twice.{count}",
+        f"copy_and_compare.{count}",
         I1,
         {"source": source, "compared": compared, "target": target},
         f"%new = load {kind}, ptr %source, align 8",

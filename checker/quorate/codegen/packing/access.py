@@ -24,16 +24,7 @@ from quorate.codegen.packing.layout import (
     word_count,
     word_masks,
 )
-from quorate.language.types import (
-    BoolType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    Type,
-    UnionType,
-)
+from quorate.language.types import BoolType, IntType, MapType, OptionType, RecordType, SeqType, Type, UnionType
 
 
 @dataclass(frozen=True)

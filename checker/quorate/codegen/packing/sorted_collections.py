@@ -48,7 +48,7 @@ class SortedSlotEmitter(MemoryEmitter):
         if is_narrow(kind):
             # Codes are ordered like their values.
             return self.b.icmp_unsigned("<", self.to_code(kind, left), self.to_code(kind, right))
-        is_less = self.b.variable(boolean(True).type, boolean(False))
+        is_less = self.b.variable(I1, boolean(False))
         with self.b.region("compared") as done:
             self._compare(kind, left, right, is_less, done)
         return is_less.get()
@@ -133,7 +133,7 @@ class SortedSlotEmitter(MemoryEmitter):
         label = f"{name}.{digest(repr(kind))[:16]}"
         if label not in module.functions:
             llvm_type = I64 if is_narrow(entry_type) else POINTER
-            b, (address, shift, entry) = begin_function(module, label, I1, address=POINTER, shift=I64, filled=llvm_type)
+            b, (address, shift, entry) = begin_function(module, label, I1, address=POINTER, shift=I64, item=llvm_type)
             b.function.internal = True
             if has_few_slots(kind):
                 # A real call would force the state out of registers and into memory.

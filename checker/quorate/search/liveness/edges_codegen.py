@@ -8,7 +8,6 @@ be enabled in the unbounded protocol. `resolve` then looks up the ids of the suc
 from __future__ import annotations
 
 import ctypes
-import hashlib
 import math
 from collections.abc import Callable, Mapping
 from contextlib import nullcontext
@@ -139,7 +138,7 @@ class EdgeKernel:
     def __init__(self, kernel: Kernel, labels: tuple[LabelRange, ...], cache_dir: Path | None, *, loops: bool) -> None:
         self.labels = labels
         system = replace(kernel.system, properties=(), temporal=())
-        key = hashlib.sha256(f"edges {loops}\n{codegen_digest('search')}\n{labels!r}\n{system!r}".encode()).hexdigest()
+        key = f"edges {loops}\n{codegen_digest('search')}\n{labels!r}\n{system!r}"
         # A search that finished on unoptimized code has few edges.
         code = compile_module(
             lambda: _build_module(kernel, labels, loops=loops), key, cache_dir, quick=kernel.code.quick

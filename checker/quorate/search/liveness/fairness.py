@@ -101,7 +101,7 @@ class FairnessGroups:
         return offsets, count
 
     @property
-    def fairness(self) -> FairnessTable:
+    def table(self) -> FairnessTable:
         return FairnessTable(self.group_of_label, np.array(self.strong, np.uint8))
 
     def decode_label(self, label: int) -> tuple[str, dict[str, object]]:

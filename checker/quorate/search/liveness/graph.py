@@ -44,8 +44,8 @@ class TransitionGraph:
     """The transitions between the states of a search, sorted by source state.
 
     The edges of state s are `targets[offsets[s]:offsets[s + 1]]` (u32; `NO_TARGET` for a pruned step), with `labels`
-    (u16) at the same indices. `live` has the `StateFlags` bits of each state. Steps that change nothing are edges only with
-    `loops`, because an execution may stutter anyway.
+    (u16) at the same indices. `live` has the `StateFlags` bits of each state. Steps that change nothing are edges only
+    with `loops`, because an execution may stutter anyway.
     """
 
     def __init__(
@@ -88,7 +88,7 @@ class TransitionGraph:
         counts = (ctypes.c_uint64 * (2 * len(search.kernel.system.actions)))()
         coverage = (ctypes.c_uint64 * len(search.covered))()
         job[Job.COUNTS], job[Job.COVERAGE] = ctypes.addressof(counts), ctypes.addressof(coverage)
-        job[Job.LIVE], job[Job.OFFSETS] = _address_of(self.live), _address_of(self.offsets)
+        job[Job.LIVE], job[Job.OFFSETS] = self.live.ctypes.data, self.offsets.ctypes.data
         batch = search.expander.scratch_batch
         job[Job.BUFFER], job[Job.ORIGINS] = ctypes.addressof(batch.buffer), ctypes.addressof(batch.origins)
         expanded = search.stats.expanded
@@ -116,8 +116,8 @@ class TransitionGraph:
             ctypes.addressof(search.expander.scratch_batch.buffer),
             ctypes.addressof(search.expander.scratch_batch.origins),
             pending,
-            _address_of(self.targets) + 4 * done,
-            _address_of(self.labels) + 2 * done,
+            self.targets.ctypes.data + 4 * done,
+            self.labels.ctypes.data + 2 * done,
         )
         if missing:
             raise InternalError(f"{missing:,} successors of explored states were never found", hint=BUG_REPORT_HINT)
@@ -193,8 +193,8 @@ class TransitionGraph:
             order = self.find_sccs(self.states_with_mark(StateMark.INSIDE))
             graph = addresses(self.offsets, self.targets, self.labels, self.marks, self.scc_ids, order)
             groups = addresses(fairness.groups, fairness.strong)
-            accepting = (0 if acceptance is None else _address_of(acceptance), required)
-            unsettled = self.code.mark_fair(*graph, len(order), *groups, group_count, _address_of(scratch), *accepting)
+            accepting = (0 if acceptance is None else acceptance.ctypes.data, required)
+            unsettled = self.code.mark_fair(*graph, len(order), *groups, group_count, scratch.ctypes.data, *accepting)
             rounds += 1
         fair = self.states_with_mark(StateMark.FAIR)
         if rounds > 1 and fair.any():
@@ -220,11 +220,13 @@ class TransitionGraph:
             if self.targets[edge] != NO_TARGET:
                 yield int(self.targets[edge]), int(self.labels[edge])
 
+    def edge_sources(self, dtype: Any = np.int64) -> NDArray[Any]:
+        """Return the source state of every edge."""
+        return np.repeat(np.arange(self.state_count, dtype=dtype), np.diff(self.offsets).astype(np.int64))
+
     def edge_arrays(self) -> tuple[NDArray[np.int64], NDArray[np.int64], NDArray[np.int64]]:
         """Return the sources, targets and action indices (into `label_ranges`) of all unpruned edges."""
-        counts = self.offsets[1:].astype(np.int64) - self.offsets[:-1].astype(np.int64)
-        sources = np.repeat(np.arange(self.state_count), counts)
-        targets = self.targets[: self.edge_count].astype(np.int64)
+        sources, targets = self.edge_sources(), self.targets[: self.edge_count].astype(np.int64)
         bases = [label.base for label in self.label_ranges]
         actions = np.searchsorted(bases, self.labels[: self.edge_count], side="right") - 1
         unpruned = targets != NO_TARGET
@@ -266,8 +268,7 @@ class GraphBfs:
         graph.marks[:] = inside * np.uint8(StateMark.INSIDE)
         if wanted is not None:
             graph.marks |= wanted * np.uint8(StateMark.WANTED)
-        label_count = 1 + sum(label.size for label in graph.label_ranges)
-        table = fairness or FairnessTable(np.zeros(label_count, np.uint16), np.zeros(1, np.uint8))
+        table = fairness or FairnessTable(np.zeros(graph.stutter_label + 1, np.uint16), np.zeros(1, np.uint8))
         kinds = np.zeros(len(table.strong), np.uint8)
         for group in pending:
             kinds[group] = PendingFairness.STRONG if table.strong[group] else PendingFairness.WEAK
@@ -310,8 +311,4 @@ class GraphBfs:
 
 def addresses(*arrays: NDArray[Any]) -> tuple[int, ...]:
     """Return the data pointers of NumPy arrays, for passing to generated code."""
-    return tuple(_address_of(array) for array in arrays)
-
-
-def _address_of(array: NDArray[Any]) -> int:
-    return array.ctypes.data
+    return tuple(array.ctypes.data for array in arrays)

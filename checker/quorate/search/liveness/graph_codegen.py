@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import ctypes
 import enum
-import hashlib
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Any
 
 from quorate.codegen.kernel import ADDRESS, codegen_digest
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.jit import compile_module
-from quorate.codegen.llvm.module import I8, I16, I32, I64, POINTER, VOID, Module, Value, i32, i64
+from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER, VOID, Module, Value, boolean, i32, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
 
 EXCLUDED = 0xFFFF_FFFF
@@ -24,8 +23,6 @@ EXCLUDED = 0xFFFF_FFFF
 _NOT_ROOT = 1 << 31
 PREFETCH_EDGES = 16
 """The number of a state's edges whose targets are prefetched when the SCC search enters the state."""
-
-
 NO_EDGE = 0xFFFF_FFFF_FFFF_FFFF
 """The edge reported when a breadth-first search stops at a goal state rather than a goal edge."""
 
@@ -71,33 +68,44 @@ class GraphKernel:
         Finds the SCCs of the states whose `low` is 0 (the others have `EXCLUDED`). Afterwards `low` holds component
         ids, and `order` (u32) lists the `ordered` states by component in reverse topological order. `path` and
         `cursors` are scratch arrays of `count` u32.
-    `mark_fair(offsets, targets, labels, marks, low, order, ordered, groups, strong, kinds, room, earned, needed)`
+    `mark_fair(offsets, targets, labels, marks, low, order, ordered, groups, strong, group_count, scratch, acceptance,
+    required)`
         Marks the components that have a fair cycle as FAIR. A single state has one unless it is MUST_LEAVE or fairness
         forbids stuttering there. `groups` (u16) maps labels to fairness groups (0 for none), `strong` has a byte for
-        each of the `kinds` groups, and `room` has 3 zeroed u64 for each. The acceptance bits `earned` (u16) of the
-        cycle's states must cover the mask `needed`. Decided states lose INSIDE. If only part of a component may have a
-        fair cycle, that part stays INSIDE for another round. Returns the number of such components.
+        each of the `group_count` groups, and `scratch` has 3 zeroed u64 for each. The `acceptance` bits (u16) of the
+        cycle's states must cover the mask `required`. Decided states lose INSIDE. If only part of a component may have
+        a fair cycle, that part stays INSIDE for another round. Returns the number of such components.
     `propagate(offsets, targets, marks, low, order, ordered)`
         Copies REACHES_GOAL and REACHES_UNKNOWN from each state to all states that can reach it.
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        key = hashlib.sha256(f"graph\n{codegen_digest('search')}".encode()).hexdigest()
-        code = compile_module(_build_module, key, cache_dir)
+        code = compile_module(_build_module, f"graph\n{codegen_digest('search')}", cache_dir)
         int64 = ctypes.c_int64
         bfs_types = [*[ADDRESS] * 6, int64, int64, ADDRESS, ADDRESS]
-        self.bfs_level: Callable[..., int] = code.function("walk", int64, bfs_types)
-        self.find_sccs: Callable[..., int] = code.function("components", int64, [ADDRESS] * 6 + [int64])
+        self.bfs_level: Callable[..., int] = code.function("bfs_level", int64, bfs_types)
+        self.find_sccs: Callable[..., int] = code.function("find_sccs", int64, [ADDRESS] * 6 + [int64])
         fair_types = [*[ADDRESS] * 6, int64, ADDRESS, ADDRESS, int64, ADDRESS, ADDRESS, int64]
-        self.mark_fair: Callable[..., int] = code.function("judge", int64, fair_types)
-        self.propagate: Callable[..., None] = code.function("spread", None, [ADDRESS] * 5 + [int64])
+        self.mark_fair: Callable[..., int] = code.function("mark_fair", int64, fair_types)
+        self.propagate: Callable[..., None] = code.function("propagate", None, [ADDRESS] * 5 + [int64])
 
 
 def _build_module() -> Module:
     module = Module()
-    for emit in (_emit_bfs_level, _emit_find_sccs, _emit_mark_fair, _emit_propagate):
-        emit(module)
+    _emit_bfs_level(module)
+    _emit_find_sccs(module)
+    _FairSccEmitter(module).emit()
+    _emit_propagate(module)
     return module
+
+
+def edge_range(b: LLVMBuilder, offsets: Value, state: Value) -> tuple[Value, Value]:
+    """Emit the index of a state's first edge, and the index one past its last."""
+    return b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))
+
+
+def for_each_edge(b: LLVMBuilder, offsets: Value, state: Value) -> AbstractContextManager[Value]:
+    return b.for_range(*edge_range(b, offsets, state))
 
 
 def _store_truncated(b: LLVMBuilder, base: Value, index: Value, value: Value, kind: str = I32) -> None:
@@ -111,7 +119,7 @@ def _has_bit(b: LLVMBuilder, bits: Value, bit: int) -> Value:
 def _emit_bfs_level(module: Module) -> None:
     b, (offsets, targets, labels, marks, parents, queue, first, last, goal, hit) = begin_function(
         module,
-        "walk",
+        "bfs_level",
         I64,
         offsets=POINTER,
         targets=POINTER,
@@ -121,8 +129,8 @@ def _emit_bfs_level(module: Module) -> None:
         queue=POINTER,
         first=I64,
         last=I64,
-        wish=POINTER,
-        found=POINTER,
+        goal=POINTER,
+        hit=POINTER,
     )
     groups, pending, stamps = (
         b.load_at(goal, cell, POINTER) for cell in (GoalCell.GROUPS, GoalCell.PENDING, GoalCell.STAMPS)
@@ -139,16 +147,13 @@ def _emit_bfs_level(module: Module) -> None:
         b.store_at(hit, 1, state)
         b.ret(tail.get())
 
-    def for_each_edge(state: Value) -> Any:
-        return b.for_range(b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1))))
-
     def stop_if_goal(state: Value, mark: Value) -> None:
         """Emit a return if the state is WANTED or disables a pending weakly fair group."""
         with b.if_(_has_bit(b, mark, StateMark.WANTED)):
             stop(i64(NO_EDGE), state)
         with b.if_(b.icmp_unsigned("!=", weak_count, i64(0))):
             enabled, stamp = b.variable(I64, i64(0)), b.add(state, i64(1))
-            with for_each_edge(state) as edge:
+            with for_each_edge(b, offsets, state) as edge:
                 group, kind = pending_group(edge)
                 is_new = b.icmp_unsigned("!=", b.load_at(stamps, group), stamp)
                 with b.if_(b.and_(b.icmp_unsigned("==", kind, i64(PendingFairness.WEAK)), is_new)):
@@ -159,7 +164,7 @@ def _emit_bfs_level(module: Module) -> None:
 
     with b.for_range(first, last) as position:
         state = b.load_zext(queue, position, I32)
-        with for_each_edge(state) as edge, b.region("outside") as outside:
+        with for_each_edge(b, offsets, state) as edge, b.region("outside") as outside:
             target = b.load_zext(targets, edge, I32)
             b.branch_if(b.icmp_unsigned("==", target, i64(NO_TARGET)), outside)
             mark = b.load_zext(marks, target, I8)
@@ -182,14 +187,14 @@ def _emit_find_sccs(module: Module) -> None:
     with an explicit stack. States not yet assigned to a component are stacked at the end of `order`."""
     b, (offsets, targets, low, order, path, cursors, count) = begin_function(
         module,
-        "components",
+        "find_sccs",
         I64,
         offsets=POINTER,
         targets=POINTER,
         low=POINTER,
         order=POINTER,
         path=POINTER,
-        at=POINTER,
+        cursors=POINTER,
         count=I64,
     )
     ordered, waiting = b.variable(I64, i64(0)), b.variable(I64, count)
@@ -203,7 +208,7 @@ def _emit_find_sccs(module: Module) -> None:
         b.store_at(cursors, depth.get(), i32(0))
         depth.add(i64(1))
         # Edge targets are scattered in memory, so prefetch them.
-        first, end = b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))
+        first, end = edge_range(b, offsets, state)
         limit = b.add(first, i64(PREFETCH_EDGES))
         with b.for_range(first, b.select(b.icmp_unsigned("<", end, limit), end, limit)) as edge:
             b.prefetch(b.gep(low, b.load_zext(targets, edge, I32), I32))
@@ -218,7 +223,7 @@ def _emit_find_sccs(module: Module) -> None:
         with b.while_(lambda: b.icmp_unsigned("!=", depth.get(), i64(0))), b.region("next") as next_frame:
             frame = b.sub(depth.get(), i64(1))
             state, position = b.load_zext(path, frame, I32), b.load_zext(cursors, frame, I32)
-            first, end = b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))
+            first, end = edge_range(b, offsets, state)
             not_root = b.variable(I64, b.and_(position, i64(_NOT_ROOT)))
             lowest = b.variable(I64, b.load_zext(low, state, I32))
             edge = b.variable(I64, b.add(first, b.and_(position, i64(_NOT_ROOT - 1))))
@@ -278,7 +283,15 @@ class _SccScanEmitter:
 
 def _emit_propagate(module: Module) -> None:
     b, (offsets, targets, marks, low, order, ordered) = begin_function(
-        module, "spread", VOID, offsets=POINTER, targets=POINTER, marks=POINTER, low=POINTER, order=POINTER, ordered=I64
+        module,
+        "propagate",
+        VOID,
+        offsets=POINTER,
+        targets=POINTER,
+        marks=POINTER,
+        low=POINTER,
+        order=POINTER,
+        ordered=I64,
     )
     sccs = _SccScanEmitter(b, low, order, ordered)
     begin = b.variable(I64, i64(0))
@@ -288,7 +301,7 @@ def _emit_propagate(module: Module) -> None:
         with b.for_range(begin.get(), end) as position:
             state = sccs.state_at(position)
             bits.set(b.or_(bits.get(), b.load_zext(marks, state, I8)))
-            with b.for_range(b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))) as edge:
+            with for_each_edge(b, offsets, state) as edge:
                 target = b.load_zext(targets, edge, I32)
                 with b.if_(b.icmp_unsigned("!=", target, i64(NO_TARGET))):
                     bits.set(b.or_(bits.get(), b.load_zext(marks, target, I8)))
@@ -306,7 +319,7 @@ class _FairSccEmitter:
     def __init__(self, module: Module) -> None:
         self.b, arguments = begin_function(
             module,
-            "judge",
+            "mark_fair",
             I64,
             offsets=POINTER,
             targets=POINTER,
@@ -317,10 +330,10 @@ class _FairSccEmitter:
             ordered=I64,
             groups=POINTER,
             strong=POINTER,
-            kinds=I64,
-            room=POINTER,
-            earned=POINTER,
-            needed=I64,
+            group_count=I64,
+            scratch=POINTER,
+            acceptance=POINTER,
+            required=I64,
         )
         self.offsets, self.targets, self.labels, self.marks, self.low, order, self.ordered, *rest = arguments
         self.groups, self.strong, self.group_count, scratch, self.acceptance, self.required = rest
@@ -353,11 +366,6 @@ class _FairSccEmitter:
         mark = b.and_(b.load_zext(self.marks, state, I8), i64(~int(StateMark.INSIDE)))
         _store_truncated(b, self.marks, state, b.or_(mark, extra_marks), I8)
 
-    def for_each_edge(self, state: Value) -> Any:
-        return self.b.for_range(
-            self.b.load_at(self.offsets, state), self.b.load_at(self.offsets, self.b.add(state, i64(1)))
-        )
-
     def load_group(self, edge: Value) -> Value:
         return self.b.load_zext(self.groups, self.b.load_zext(self.labels, edge, I16), I16)
 
@@ -375,7 +383,7 @@ class _FairSccEmitter:
             state, stamp = self.sccs.state_at(position), b.add(position, i64(1))
             with b.if_(has_acceptance):
                 visited.set(b.or_(visited.get(), b.load_zext(self.acceptance, state, I16)))
-            with b.if_(b.icmp_unsigned("!=", untaken.get(), i64(0))), self.for_each_edge(state) as edge:
+            with b.if_(b.icmp_unsigned("!=", untaken.get(), i64(0))), for_each_edge(b, self.offsets, state) as edge:
                 group = self.load_group(edge)
                 with b.if_(b.icmp_unsigned("!=", group, i64(0))):
                     with b.if_(b.icmp_unsigned("!=", b.load_at(self.stamps, group), stamp)):
@@ -406,29 +414,23 @@ class _FairSccEmitter:
     def check_starvation(self, size: Value) -> tuple[Value, Value]:
         """Emit two tests: some starved group is enabled in every state, and some starved group is strongly fair."""
         b = self.b
-        weak, strong = b.variable(I8, b.trunc(i64(0), I8)), b.variable(I8, b.trunc(i64(0), I8))
-        true = b.trunc(i64(1), I8)
+        weak, strong = b.variable(I1, boolean(False)), b.variable(I1, boolean(False))
         with b.for_range(1, self.group_count) as group, b.if_(self.is_starved(group)):
             with b.if_(b.icmp_unsigned("==", b.load_at(self.enabled, group), size)):
-                weak.set(true)
+                weak.set(boolean(True))
             with b.if_(b.icmp_unsigned("!=", b.load_zext(self.strong, group, I8), i64(0))):
-                strong.set(true)
-        false = b.trunc(i64(0), I8)
-        return b.icmp_unsigned("!=", weak.get(), false), b.icmp_unsigned("!=", strong.get(), false)
+                strong.set(boolean(True))
+        return weak.get(), strong.get()
 
     def remove_unfair_states(self, begin: Value, end: Value) -> None:
         """Emit code that removes the states in which a starved, strongly fair group is enabled."""
         b = self.b
         with b.for_range(begin, end) as position:
             state = self.sccs.state_at(position)
-            with b.region("kept") as done, self.for_each_edge(state) as edge:
+            with b.region("kept") as done, for_each_edge(b, self.offsets, state) as edge:
                 group = self.load_group(edge)
                 with b.if_(b.icmp_unsigned("!=", group, i64(0))):
                     strong = b.icmp_unsigned("!=", b.load_zext(self.strong, group, I8), i64(0))
                     with b.if_(b.and_(strong, self.is_starved(group))):
                         self.remove_state(state, i64(0))
                         b.branch(done)
-
-
-def _emit_mark_fair(module: Module) -> None:
-    _FairSccEmitter(module).emit()

@@ -24,11 +24,6 @@ class Lasso:
     prefix: tuple[int, ...]
     loop: tuple[tuple[int, int], ...]
 
-    @property
-    def loop_states(self) -> tuple[int, ...]:
-        """The states of the cycle in order, without repeating the entry at the end."""
-        return (self.prefix[-1], *(state for _, state in self.loop[:-1]))
-
 
 def bfs_path(graph: TransitionGraph, state: int) -> tuple[int, ...]:
     """Return the path by which the search first reached a state."""

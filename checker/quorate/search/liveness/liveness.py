@@ -99,7 +99,7 @@ class LivenessChecker:
         if query.refuted is not None and query.refuted.any():
             # A finite prefix refutes the property, even if its continuations cross a bound.
             return Violated(self._prefix_counterexample(prop, query, query.refuted)), ()
-        fair = query.find_fair_states(self.groups.fairness)
+        fair = query.find_fair_states(self.groups.table)
         if fair.any():
             return Violated(self._lasso_counterexample(prop, query, fair)), ()
         verdict = self._verdict_without_cycle(prop, query)
@@ -155,7 +155,7 @@ class LivenessChecker:
             if is_unknown:
                 return Inconclusive(BoundsHit(tuple(checker.limiting_bounds)))
             for query in checker.starvation_queries():
-                fair = query.find_fair_states(self.groups.fairness)
+                fair = query.find_fair_states(self.groups.table)
                 if fair.any():
                     return Violated(
                         self.replay.refinement_trace(prop, self._shortest_lasso(query, fair), is_infinite=True)
@@ -172,7 +172,7 @@ class LivenessChecker:
     def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
         """Return the lasso with the shortest cycle among those that enter a fair component earliest."""
         graph, scc_ids, paths = query.graph, query.graph.scc_ids, self._paths_to_nearest(query, fair)
-        conditions = (self.groups.fairness, query.acceptance, query.required)
+        conditions = (self.groups.table, query.acceptance, query.required)
         lassos = [close_lasso(graph, path, fair & (scc_ids == scc_ids[path[-1]]), *conditions) for path in paths]
         return to_model_lasso(graph, min(lassos, key=lambda lasso: len(lasso.loop)))
 
@@ -217,6 +217,6 @@ class LivenessChecker:
     def _fairness_oracle(self, query: FairCycleQuery) -> FairnessOracle:
         def holds(constraints: FairnessMap) -> bool:
             groups = FairnessGroups(self.system, self.graph.label_ranges, constraints, self.model)
-            return not query.find_fair_states(groups.fairness).any()
+            return not query.find_fair_states(groups.table).any()
 
         return FairnessOracle(holds, query.graph.edge_count)

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import ctypes
 import enum
-import hashlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,6 +14,7 @@ from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import compile_module
 from quorate.codegen.llvm.module import I8, I16, I32, I64, POINTER, Module, Value, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
+from quorate.search.liveness.graph_codegen import for_each_edge
 
 
 class ProductCell(enum.IntEnum):
@@ -49,8 +49,7 @@ class ProductKernel:
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        key = hashlib.sha256(f"product\n{codegen_digest('search')}".encode()).hexdigest()
-        code = compile_module(_build_module, key, cache_dir)
+        code = compile_module(_build_module, f"product\n{codegen_digest('search')}", cache_dir)
         self.explore: Callable[[int], int] = code.function("explore", ctypes.c_int64, [ADDRESS])
         self.fill: Callable[[int], int] = code.function("fill", ctypes.c_int64, [ADDRESS])
 
@@ -66,7 +65,7 @@ class _ProductEmitter:
     """The emitter of `explore` or, if `writes_edges`, of `fill`."""
 
     def __init__(self, module: Module, name: str, *, writes_edges: bool) -> None:
-        self.b, (block,) = begin_function(module, name, I64, reading=POINTER)
+        self.b, (block,) = begin_function(module, name, I64, cells=POINTER)
         numbers = (ProductCell.NODE_COUNT, ProductCell.ENTRY_COUNT, ProductCell.LETTER_COUNT, ProductCell.STUTTER_LABEL)
         self.cells = [
             self.b.load_at(block, cell, I64 if cell in numbers else POINTER) for cell in range(ProductCell.CELLS)
@@ -82,7 +81,7 @@ class _ProductEmitter:
             current = node.get()
             state = self.load(ProductCell.STATE, current, I32)
             row = b.mul(self.load(ProductCell.ENTRY, current, I16), self.cells[ProductCell.LETTER_COUNT])
-            with b.for_range(b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))) as edge:
+            with for_each_edge(b, offsets, state) as edge:
                 self.follow_edge(row, edge)
             with self.for_each_move(row, state) as move:
                 successor = self.lookup_node(state, move)

@@ -76,7 +76,7 @@ class RefinementChecker:
                 raise
         self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
         self.images = self.abstract_graph.lookup_ids(mapped)
-        self.arguments = addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
+        self.arguments = *addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
 
     def close(self) -> None:
         self.search.close()
@@ -87,8 +87,8 @@ class RefinementChecker:
         graph, abstract = self.graph, self.abstract_graph
         pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
-        (csr, states, images), rest = self.arguments, addresses(abstract.offsets, abstract.targets, pruned, unknown)
-        edge = self.code.find_unmatched(*csr, states, images, *rest)
+        abstract_arrays = addresses(abstract.offsets, abstract.targets, pruned, unknown)
+        edge = self.code.find_unmatched(*self.arguments, *abstract_arrays)
         if edge == graph.edge_count:
             return None, bool(unknown[0])
         # States are numbered in breadth-first order, so the first such edge is at minimal depth.
@@ -109,19 +109,11 @@ class RefinementChecker:
         groups = FairnessGroups(
             self.search.kernel.system, abstract.label_ranges, declared_fairness(self.abstract), self.abstract
         )
-        sources = np.repeat(
-            np.arange(abstract.state_count, dtype=np.uint32), np.diff(abstract.offsets).astype(np.int64)
-        )
-        group_ids, empty = (
-            groups.group_of_label[abstract.labels[: abstract.edge_count]],
-            np.zeros(graph.state_count, bool),
-        )
+        sources, empty = abstract.edge_sources(np.uint32), np.zeros(graph.state_count, bool)
+        group_ids = groups.group_of_label[abstract.labels[: abstract.edge_count]]
         subgraph = copy.copy(graph)
         subgraph.targets = np.empty(graph.edge_count, np.uint32)
-        (csr, states, images), rest = (
-            self.arguments,
-            addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label),
-        )
+        abstract_arrays = addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label)
         for group, is_strong in enumerate(groups.strong):
             enabled = np.zeros(abstract.state_count, bool)
             enabled[sources[group_ids == group]] = True
@@ -129,7 +121,7 @@ class RefinementChecker:
             if group == 0 or not active.any():
                 continue
             subgraph.targets[:] = graph.targets[: graph.edge_count]
-            self.code.remove_group(*csr, states, images, *rest, group, subgraph.targets.ctypes.data)
+            self.code.remove_group(*self.arguments, *abstract_arrays, group, subgraph.targets.ctypes.data)
             if is_strong:
                 all_states = np.ones(graph.state_count, bool)
                 yield FairCycleQuery(subgraph, all_states, None, active.astype(np.uint16), 1, empty, meets_bound=False)

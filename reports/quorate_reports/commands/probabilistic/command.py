@@ -79,17 +79,13 @@ class ChanceOptions:
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()
 
-    @property
-    def is_json(self) -> bool:
-        return is_json(self.format)
-
 
 def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Run `quorate chance` and return the exit code."""
-    model = load_with_faults(options.model, options.faults)
+    model, as_json = load_with_faults(options.model, options.faults), is_json(options.format)
     points = parse_parameters(model, options.parameters)
     instances = [model(**point) for point in points.points]
-    if points.swept and options.is_json:
+    if points.swept and as_json:
         raise UsageError("--format json has one point, not a sweep", hint="give each parameter one value")
     if points.swept and options.report is not None:
         raise UsageError("--report has one point, not a sweep", hint="give each parameter one value, or use --plot")
@@ -114,7 +110,7 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
     unreachable = any(answer.never for result in results for answer in result.answers)
     code = Exit.INCONCLUSIVE if stopped else Exit.VACUOUS if unreachable else Exit.HOLDS
     reproduce = shell_command("chance", options, None if points.swept else instances[0].parameter_values)
-    if options.is_json:
+    if as_json:
         page.verbatim(json.dumps(chance_to_data(results[0], reproduce=reproduce, exit_code=code), indent=2))
     elif points.swept:
         values = [[format_value(result.parameters[name]) for name in points.swept] for result in results]
@@ -134,9 +130,9 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
         if failure is not None:
             errors.line(("error: ", BAD), failure, wraps=False)
             code = code or Exit.INTERNAL
-        elif not options.is_json:
+        elif not as_json:
             write_saved_files(page, files)
-    if not options.is_json:
+    if not as_json:
         page.verbatim(f"reproduce: {reproduce}")
     return int(code)
 

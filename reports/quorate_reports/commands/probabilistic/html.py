@@ -17,11 +17,11 @@ from quorate_reports.text.values import format_value, printable
 
 @dataclass(frozen=True)
 class AnswerView:
-    """The template data for one answer. `said` holds its explanatory notes."""
+    """The template data for one answer."""
 
     name: str
     value: str
-    said: tuple[str, ...]
+    notes: tuple[str, ...]
     curve: Markup | None
     run: TraceView | None
 
@@ -35,7 +35,7 @@ def render_chance_html(result: ChanceResult, *, reproduce: str, model: Model) ->
         AnswerView(
             name=printable(answer.name),
             value=format_answer(answer),
-            said=tuple(answer_notes(answer)),
+            notes=tuple(answer_notes(answer)),
             # The SVG renderer already escapes its text.
             curve=Markup(plot_answer(answer)) if len(answer.curve) > 1 else None,
             run=None if answer.run is None else next(remaining),

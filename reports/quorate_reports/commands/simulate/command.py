@@ -80,10 +80,6 @@ class SimulateOptions:
     verbose: bool = option("-v --verbose", "Counts, times and coverage too.", default=False, rerun=False)
     quiet: bool = quiet_option()
 
-    @property
-    def is_json(self) -> bool:
-        return is_json(self.format)
-
 
 def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Run `quorate simulate` and return the exit code."""
@@ -120,7 +116,7 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     files, failure = try_save_traces(counterexamples(result), directory, reproduce, source, model)
     if failure is not None:
         errors.line(("error: ", BAD), failure, wraps=False)
-    if options.is_json:
+    if is_json(options.format):
         page.verbatim(json.dumps(check_to_data(result, reproduce=reproduce, files=files), indent=2))
     elif options.quiet:
         write_headline(page, result)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
@@ -150,7 +151,7 @@ def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
 
 
 def _diff_levels(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    pairs = _zip_with_zeros(old.levels, new.levels)
+    pairs = zip_longest(old.levels, new.levels, fillvalue=0)
     changed = [(depth, before, after) for depth, (before, after) in enumerate(pairs, start=1) if before != after]
     for depth, before, after in changed[:MAX_LISTED_DEPTHS]:
         yield f"{_delta(before, after, 'state')} at depth {depth}"
@@ -170,11 +171,6 @@ def _diff_coverage(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
             yield f"condition {condition} is {after}"
         else:
             yield f"condition {condition} was {before}, and is {after}"
-
-
-def _zip_with_zeros(old: Sequence[int], new: Sequence[int]) -> list[tuple[int, int]]:
-    length = max(len(old), len(new))
-    return list(zip([*old, *[0] * (length - len(old))], [*new, *[0] * (length - len(new))], strict=True))
 
 
 def _delta(old: int, new: int, noun: str) -> str:

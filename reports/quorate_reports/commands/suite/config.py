@@ -260,22 +260,21 @@ def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> Suite
     if not settings.get("model"):
         raise UsageError(f"{location}: it names no model", hint='write model = "raft", or model = "my_raft.py:Raft"')
     modes = [key for key in ("allow", "forbid", "verdict", "engine") if key in settings]
-    if modes[:1] in (["allow"], ["forbid"]) and len(modes) > 1:
+    is_sequence = "allow" in settings or "forbid" in settings
+    if is_sequence and len(modes) > 1:
         raise UsageError(f"{location}: {modes[0]} and {modes[1]} do not go together", hint="make two checks of it")
-    reject_ignored_keys(
-        settings, modes[0] if modes[:1] in (["allow"], ["forbid"]) else settings.get("engine", "check"), location
-    )
-    sequence = settings.get(modes[0], "") if modes[:1] in (["allow"], ["forbid"]) else None
+    mode = modes[0] if is_sequence else settings.get("engine", "check")
+    reject_ignored_keys(settings, mode, location)
     return SuiteEntry(
         model=settings["model"],
         parameters=settings.get("parameters", {}),
         properties=settings.get("properties", ()),
-        engine=settings.get("engine", "check") if sequence is None else "sequence",
-        sequence=sequence or "",
+        engine="sequence" if is_sequence else settings.get("engine", "check"),
+        sequence=settings[mode] if is_sequence else "",
         faults=settings.get("faults"),
         deadlock=settings.get("deadlock", False),
         limits={name: settings[name] for name in LIMITS if name in settings},
-        verdict=settings.get("verdict") if sequence is None else {"allow": "allowed", "forbid": "forbidden"}[modes[0]],
+        verdict={"allow": "allowed", "forbid": "forbidden"}[mode] if is_sequence else settings.get("verdict"),
         violates=settings.get("property"),
         pins={name: settings[name] for name in PIN_KEYS if name in settings},
         size=settings.get("size", ""),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -12,6 +12,7 @@ from quorate.data.errors import Exit
 from quorate.data.reasons.advice import StaleBaselineEntry, describe_note
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
+from quorate_reports.commands.suite.baseline import COUNT_FIELDS
 from quorate_reports.commands.suite.runner import EntryOutcome
 from quorate_reports.formats.github import annotation
 from quorate_reports.formats.trace_file import trace_to_data
@@ -74,9 +75,6 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
 
 def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
     counts = outcome.counts
-    states: Mapping[str, int] | None = None
-    if counts is not None:
-        states = {name: getattr(counts, name) for name in ("generated", "distinct", "depth", "terminal", "cut")}
     return {
         "name": outcome.entry.name,
         "model": outcome.entry.model,
@@ -86,7 +84,7 @@ def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
         "property": None if counts is None else counts.property,
         "exit_code": int(outcome_exit_code(outcome)),
         "seconds": outcome.seconds,
-        "states": states,
+        "states": None if counts is None else {name: getattr(counts, name) for name in COUNT_FIELDS},
         "digest": None if counts is None else counts.digest or None,
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
@@ -100,18 +98,18 @@ def format_junit(report: SuiteReport) -> str:
     tests = len(report.outcomes) + len(report.stale)
     totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.seconds:.3f}"'
     lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
-    lines.append(f"  <testsuite name={quoteattr(_xml_safe(report.suite))} {totals}>")
+    lines.append(f"  <testsuite name={_attribute(report.suite)} {totals}>")
     for outcome in report.outcomes:
-        case = f"classname={quoteattr(_xml_safe(_junit_classname(outcome.entry.model)))} name={quoteattr(_xml_safe(outcome.entry.name))}"
+        case = f"classname={_attribute(_junit_classname(outcome.entry.model))} name={_attribute(outcome.entry.name)}"
         lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
         if not outcome.is_as_expected:
             details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
-            message = quoteattr(_xml_safe(list_findings(outcome)[0]))
+            message = _attribute(list_findings(outcome)[0])
             lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
         lines.append("    </testcase>")
     for name in report.stale:
-        lines.append(f'    <testcase classname="baseline" name={quoteattr(_xml_safe(name))}>')
-        lines.append(f"      <failure message={quoteattr(_xml_safe(_stale_message(name)))}/>")
+        lines.append(f'    <testcase classname="baseline" name={_attribute(name)}>')
+        lines.append(f"      <failure message={_attribute(_stale_message(name))}/>")
         lines.append("    </testcase>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
@@ -125,6 +123,10 @@ def _junit_classname(model: str) -> str:
     target, name = split_spec(model)
     parts = [*Path(target).with_suffix("" if target.endswith((".py", ".json")) else Path(target).suffix).parts, name]
     return ".".join(part for part in parts if portable_path(part).strip("./"))
+
+
+def _attribute(text: str) -> str:
+    return quoteattr(_xml_safe(text))
 
 
 def _xml_safe(text: str) -> str:
@@ -170,11 +172,8 @@ def format_summary(report: SuiteReport) -> str:
     unfinished = sum(outcome.is_interrupted for outcome in report.outcomes)
     total = len(report.outcomes) - unfinished
     bad = sum(not outcome.is_as_expected for outcome in report.outcomes) - unfinished
-    parts = [
-        f"{pluralize(total, 'check')} as expected"
-        if not bad
-        else f"{bad} of {pluralize(total, 'check')} not as expected"
-    ]
+    checks = pluralize(total, "check")
+    parts = [f"{bad} of {checks} not as expected" if bad else f"{checks} as expected"]
     if unfinished:
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
     if report.stale:

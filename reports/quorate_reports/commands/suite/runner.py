@@ -86,7 +86,7 @@ def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
             expanded.append(entry)
             continue
         for point in points:
-            values = {name: _format_constant(value) for name, value in point.items()}
+            values = {name: format_parameter(constant_to_data(value)) for name, value in point.items()}
             expanded.append(replace(entry, parameters=values | dict.fromkeys(unbounded, "any")))
     return disambiguate_names(expanded)
 
@@ -211,18 +211,19 @@ def _run_sequence(
     from quorate.analyses.suite.step_sequence import follow_sequence
 
     result = follow_sequence(model, entry.sequence, interrupted=interrupted, on_progress=on_progress, **limits)
+    step = f"step {result.steps + 1}, {result.blocked},"
     if result.stopped is not None:
-        reason = f"{result.stopped.reason}, and step {result.steps + 1}, {result.blocked}, did not happen"
+        reason = f"{result.stopped.reason}, and {step} did not happen"
         return EntryOutcome(entry, result.stopped.name, Exit.INCONCLUSIVE, 0.0, problems=(reason,))
     verdict = "allowed" if result.is_possible else "forbidden"
     if verdict == entry.verdict == "forbidden" and not result.is_forbidden:
-        reason = f"{NOTHING_CHECKED}: step {result.steps + 1}, {result.blocked}, cannot happen, so that the last one was not tried"
+        reason = f"{NOTHING_CHECKED}: {step} cannot happen, so that the last one was not tried"
         return EntryOutcome(entry, "vacuous", Exit.VACUOUS, 0.0, problems=(reason,))
     if verdict == entry.verdict:
         return EntryOutcome(entry, verdict, Exit.HOLDS, 0.0)
     problems = ["it can happen"]
     if not result.is_possible:
-        problems = [f"step {result.steps + 1}, {result.blocked}, cannot happen"]
+        problems = [f"{step} cannot happen"]
         if result.nearest_attempt is not None and result.nearest_attempt.blocked is not None:
             problems.append(f"{result.nearest_attempt} is blocked: {result.nearest_attempt.blocked.line()}")
     return EntryOutcome(entry, verdict, Exit.SAFETY, 0.0, None, result.trace, problems=tuple(problems))
@@ -323,10 +324,6 @@ def _parameter_points(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], t
     return unbounded, parse_parameters(model, fixed).points
 
 
-def _format_constant(value: Constant) -> str:
-    return format_parameter(constant_to_data(value))
-
-
 def _not_run_outcome(entry: SuiteEntry) -> EntryOutcome:
     return EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))
 
@@ -342,15 +339,11 @@ def _run_in_worker(
     return run_entry(entry, interrupted, memory, on_progress, threads=1)
 
 
-def _ignore_progress(name: str, progress: Progress | None) -> None:
-    """Do nothing."""
-
-
 def run_entries(
     entries: Sequence[SuiteEntry],
     workers: int,
     interrupted: Callable[[], bool],
-    notify: SuiteProgressCallback = _ignore_progress,
+    notify: SuiteProgressCallback = lambda name, progress: None,
 ) -> Iterator[EntryOutcome]:
     """Yield outcomes as checks finish. Once `interrupted`, running checks end as inconclusive and no more start.
 

@@ -27,9 +27,8 @@ def resolve_suite(argument: str) -> Suite:
     if target.endswith(".py"):
         raise UsageError(f"{argument} is a model, not a suite", hint=f"quorate check {argument}")
     if not path.exists() and target in installed_model_names() and variant:
-        raise UsageError(
-            f"{argument} is a model, not a suite", hint=f"quorate test {target}, or quorate check {argument}"
-        )
+        hint = f"quorate test {target}, or quorate check {argument}"
+        raise UsageError(f"{argument} is a model, not a suite", hint=hint)
     if not path.exists() and re.fullmatch(r"\w[\w-]*", argument):
         hint = did_you_mean(argument, installed_model_names()) or "`quorate examples` lists the shipped protocols"
         raise UsageError(f"there is no suite or shipped protocol named {argument}", hint=hint)

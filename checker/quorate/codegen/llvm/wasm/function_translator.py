@@ -50,8 +50,7 @@ class FunctionTranslator:
     """
 
     def __init__(self, function: ParsedFunction, functions: Mapping[str, int], memory: Mapping[str, int]) -> None:
-        self.function, self.functions = function, functions
-        self.memory = memory
+        self.function, self.functions, self.memory = function, functions, memory
         self.flow = ControlFlowGraph(function)
         self.code, self.locals = bytearray(), bytearray()
         self.labels: list[int | None] = []
@@ -96,7 +95,6 @@ class FunctionTranslator:
         """Count the uses of each result. A use outside the defining block counts twice, which prevents deferral."""
         uses: Counter[str] = Counter()
         for block in self.flow.blocks:
-            defined = set()
             used = [operand.name for inst in block.instructions for operand in inst.operands]
             used += [block.value.name] if block.value is not None else []
             defined = {inst.result for inst in block.instructions}

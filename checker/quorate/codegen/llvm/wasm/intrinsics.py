@@ -47,6 +47,6 @@ def _store_if_zero(address: int, value: int) -> Iterator[bytes]:
 
 INTRINSICS: dict[str, Callable[..., Iterator[bytes]]] = {
     "add_words": _add_words,
-    "copy_twice": _copy_and_compare,
-    "claim": _store_if_zero,
+    "copy_and_compare": _copy_and_compare,
+    "store_if_zero": _store_if_zero,
 }

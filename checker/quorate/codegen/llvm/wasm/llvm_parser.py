@@ -9,12 +9,11 @@ import re
 from typing import NamedTuple
 
 from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Value
+from quorate.codegen.llvm.wasm.binary import ARITHMETIC, BIT_COUNTS
 from quorate.data.errors import InternalError
 
-BINARY_OPERATIONS = {"add", "sub", "mul", "and", "or", "xor", "shl", "lshr", "ashr", "udiv", "urem", "sdiv", "srem"}
 CASTS = {"trunc", "zext", "ptrtoint"}
 CHECKED_MULTIPLY = "@llvm.smul.with.overflow.i64"
-BIT_COUNT_INTRINSICS = {"@llvm.ctpop.i64", "@llvm.cttz.i64", "@llvm.ctlz.i64"}
 
 # Turns `call i64 @f(i64 %a, i64 %b), !prof !0` into space-separated tokens.
 _PUNCTUATION = str.maketrans({",": None, "(": " ", ")": " "})
@@ -137,18 +136,11 @@ def _parse_assignment(name: str, tokens: list[str], line: str) -> Instruction:
     match tokens:
         case ["load", kind, "ptr", address] | ["load", kind, "ptr", address, "align", _]:
             return Instruction(name, "load", kind, (Value(POINTER, address),))
-        case [operation, kind, left, right] if operation in BINARY_OPERATIONS:
+        case [operation, kind, left, right] if operation in ARITHMETIC:
             return Instruction(name, operation, kind, (Value(kind, left), Value(kind, right)))
         case ["add", "nsw", kind, left, right]:
             return Instruction(name, "add", kind, (Value(kind, left), Value(kind, right)))
-        case ["getelementptr", "inbounds", kind, "ptr", base, "i64", index] | [
-            "getelementptr",
-            kind,
-            "ptr",
-            base,
-            "i64",
-            index,
-        ]:
+        case ["getelementptr", *_, kind, "ptr", base, "i64", index]:
             return Instruction(name, "at", POINTER, (Value(POINTER, base), Value(I64, index)), kind)
         case ["icmp", comparison, kind, left, right]:
             return Instruction(name, "icmp", I1, (Value(kind, left), Value(kind, right)), comparison)
@@ -158,7 +150,7 @@ def _parse_assignment(name: str, tokens: list[str], line: str) -> Instruction:
             return Instruction(name, "select", kind, (Value(kind, then), Value(kind, otherwise), Value(I1, condition)))
         case ["call", "{i64", "i1}", callee, *arguments] if callee == CHECKED_MULTIPLY:
             return Instruction(name, "multiply", I64, _parse_operands(arguments))
-        case ["call", "i64", callee, "i64", value, *_] if callee in BIT_COUNT_INTRINSICS:
+        case ["call", "i64", callee, "i64", value, *_] if callee in BIT_COUNTS:
             return Instruction(name, "count", I64, (Value(I64, value),), callee)
         case ["extractvalue", "{i64", "i1}", pair, position]:
             return Instruction(name, "part", I1 if position == "1" else I64, (Value("", pair),), position)

@@ -31,10 +31,9 @@ class ControlFlowGraph:
         for loop in self.loop_headers:
             if any(p >= loop and _common_dominator(idom, loop, p) != loop for p in predecessors[loop]):
                 raise InternalError(f"{function.name} has a loop with two ways in, at {self.blocks[loop].name}")
-        merges = {index for index, sources in predecessors.items() if sum(p < index for p in sources) > 1}
-        self.merges = merges
+        self.merges = {index for index, sources in predecessors.items() if sum(p < index for p in sources) > 1}
         self.merge_children: dict[int, list[int]] = defaultdict(list)
-        for index in sorted(merges, reverse=True):
+        for index in sorted(self.merges, reverse=True):
             self.merge_children[idom[index]].append(index)
 
 
