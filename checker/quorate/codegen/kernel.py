@@ -84,8 +84,7 @@ def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = Tru
     for action in system.actions:
         if max_fan_out(action) > MAX_FAN_OUT:
             raise LoadError(
-                f"{action.name} has {max_fan_out(action):,} choices of its arguments, to be tried in every state; "
-                f"at most {MAX_FAN_OUT:,} are allowed",
+                f"{action.name} has {max_fan_out(action):,} argument combinations; the limit is {MAX_FAN_OUT:,}",
                 hint="lower a parameter, or give an argument a smaller type",
             )
     # Temporal properties are compiled separately, so they are not part of the key.

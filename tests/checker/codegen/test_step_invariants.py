@@ -131,7 +131,7 @@ def test_action_that_stores_the_whole_map_and_one_cell_is_checked_at_every_key()
 
         @action(i=N)
         def take_over(self, i):
-            self.has = {j: 0 for j in self.N}
+            self.has = {j: 0 for j in self.N}  # noqa: C420 - model code
             self.has[i] = 1
 
     quorate.check(Reset()).assert_violates("never_falls")

@@ -15,6 +15,6 @@ def require_scipy() -> None:
     """Raise UsageError if SciPy is not installed."""
     if find_spec("scipy") is None:
         raise UsageError(
-            "chances are computed with SciPy, which is not installed",
+            "computing probabilities requires SciPy, which is not installed",
             hint=shell.join_command(["pip", "install", "quorate-checker[chance]"]),
         )

@@ -85,13 +85,13 @@ def how_likely(
     build = as_build(model, cache_dir)
     model = build.model
     if schedule not in SCHEDULERS:
-        raise UsageError(f"there is no schedule {schedule}", hint=f"it is {' or '.join(SCHEDULERS)}")
+        raise UsageError(f"unknown schedule {schedule}", hint=f"use {' or '.join(SCHEDULERS)}")
     exact_rates = _normalize_rates(model, rates or {}, schedule)
     selected = _select_properties(model, questions)
     for kind in (version for declared in model.variables.values() for version in version_types(declared)):
         # A step that only creates a version leads back to an equal state, so it would not be counted.
-        hint = "declare it as an Int(0, most), with a Bound that limits the search"
-        raise UsageError(f"there are no chances with {kind.noun_phrase()}, which grows for ever", hint=hint)
+        hint = "declare it as Int(0, limit), with a Bound that limits the search"
+        raise UsageError(f"cannot compute probabilities with {kind.noun_phrase()}, which is unbounded", hint=hint)
     started = time.perf_counter()
     conditions = _ConditionEvaluator(build, selected)
     limits = Limits(max_states, None, max_time, default_memory_limit() if max_memory is None else max_memory)
@@ -101,8 +101,8 @@ def how_likely(
     ):
         stopped = run.run()
         if run.search.stats.violations:
-            hint = "`quorate check` shows how; a model that fails has no chances"
-            raise UsageError(f"a step of {type(model).__name__} fails", hint=hint)
+            hint = "run `quorate check` to see the failing step, and fix it first"
+            raise UsageError(f"a step of {type(model).__name__} raises an error", hint=hint)
         explored = ExploredMdp(run, build.cache_dir, self_loops=schedule == "uniform", rates=exact_rates)
         solver = _MdpPropertySolver(explored, conditions.evaluate(run), SCHEDULERS[schedule], runs=runs)
         return ChanceResult(
@@ -121,13 +121,13 @@ def how_likely(
 def _normalize_rates(model: Model, rates: Mapping[str, float | Fraction], schedule: str) -> dict[str, Fraction]:
     """Return the rates as simple fractions of the smallest. Raises ParameterError for an invalid action or rate."""
     if rates and schedule != "uniform":
-        raise UsageError("rates say who acts next, and that is free", hint='add schedule="uniform"')
+        raise UsageError("rates apply only to the uniform schedule", hint='add schedule="uniform"')
     actions = [action.name for action in model.actions]
     for name, rate in rates.items():
         if name not in actions:
             raise ParameterError(f"{type(model).__name__} has no action {name}", hint=did_you_mean(name, actions))
         if not 0 < rate < float("inf"):
-            raise ParameterError(f"the rate of {name} is {rate}", hint="it is more than 0")
+            raise ParameterError(f"the rate of {name} is {rate}", hint="use a finite rate greater than 0")
     smallest = min(rates.values(), default=1)
     return {name: Fraction(rate / smallest).limit_denominator(MAX_RATE_DENOMINATOR) for name, rate in rates.items()}
 
@@ -136,18 +136,18 @@ def _select_properties(model: Model, names: Sequence[str] | None) -> tuple[MdpQu
     """Return the named probabilistic properties, or all. Raises an error if a name is unknown or none exist."""
     declared = {prop.name: prop for prop in model._probabilistic_queries()}
     if not declared:
-        hint = "write @chance above a method that says whether something has happened"
-        raise NothingCheckedError(f"{type(model).__name__} asks for no chance", hint=hint)
+        hint = "add @chance to a method that returns True in the goal states"
+        raise NothingCheckedError(f"{type(model).__name__} has no @chance or @expected property", hint=hint)
     for name in names or ():
         if name not in declared:
-            hint = did_you_mean(name, declared) or f"it asks {', '.join(declared)}"
-            raise ParameterError(f"{type(model).__name__} has no question {name}", hint=hint)
+            hint = did_you_mean(name, declared) or f"choose from {', '.join(declared)}"
+            raise ParameterError(f"{type(model).__name__} has no probabilistic property {name}", hint=hint)
     chosen = tuple(prop for name, prop in declared.items() if names is None or name in names)
     actions = [action.name for action in model.actions if action.kind != "init"]
     for prop in chosen:
         if isinstance(prop.reward, str) and prop.reward not in actions:
-            hint = did_you_mean(prop.reward, actions) or f"its actions are {', '.join(actions)}"
-            message = f"{prop.name} counts steps of {prop.reward}, and there is no such action"
+            hint = did_you_mean(prop.reward, actions) or f"choose from {', '.join(actions)}"
+            message = f"{prop.name} counts steps of {prop.reward}, which is not an action"
             raise ParameterError(message, hint=hint)
     return chosen
 
@@ -168,8 +168,8 @@ class _ConditionEvaluator:
         for number, function in enumerate(self.functions):
             values = np.frombuffer(self.evaluator.evaluate(number, store.states_address, store.count), bool)
             if len(values) < store.count:
-                hint = "write @invariant above it, and `quorate check` shows where"
-                raise UsageError(f"{function.__name__} fails in some state", hint=hint)
+                hint = "mark it @invariant and run `quorate check` to find that state"
+                raise UsageError(f"{function.__name__} raises an error in a reachable state", hint=hint)
             result[function] = np.append(values, [False, False])
         return result
 
@@ -269,5 +269,5 @@ def _estimate_at(bounds: ValueBounds, state: int) -> Estimate:
     if exact is None and low == high < math.inf:
         exact = Fraction(low)
     if exact is not None and not low <= exact <= high:
-        raise InternalError(f"the exact chance {exact} is not between {low} and {high}", hint=BUG_REPORT_HINT)
+        raise InternalError(f"the exact value {exact} is outside its bounds [{low}, {high}]", hint=BUG_REPORT_HINT)
     return Estimate(low, high, exact)

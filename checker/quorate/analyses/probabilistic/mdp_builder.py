@@ -169,5 +169,5 @@ def _common_denominator(distributions: Any) -> int:
     """Return the common denominator of the joint distribution. Raises ParameterError if it is too large."""
     scale = math.prod(math.lcm(*(p.denominator for p in row)) for row in distributions if row is not None)
     if scale > MAX_DENOMINATOR:
-        raise ParameterError("the chances of an action are too fine", hint="round them: 0.333 for a third, say")
+        raise ParameterError("the probabilities of an action have too many digits", hint="round them, as in 0.333")
     return scale

@@ -96,8 +96,8 @@ class GraphAnnotations:
             edge = self.space.edges[index]
             if edge.step.action == wanted.action and step_arguments(edge) == wanted.arguments:
                 return index
-        message = f"the model does not take step {position} of the trace, by {wanted.action}"
-        raise UsageError(message, hint="it has changed since; `quorate check` finds a counterexample anew")
+        message = f"step {position} of the trace ({wanted.action}) is not a step of the model"
+        raise UsageError(message, hint="if the model has changed, run `quorate check` for a new counterexample")
 
 
 def step_arguments(edge: InterpretedEdge) -> dict[str, Data]:

@@ -122,8 +122,8 @@ def _evaluate_key(key: StateExpression, state: State) -> Data:
     """Evaluate a grouping expression in a state. Raises UsageError if it fails."""
     value = key.evaluate(state)
     if isinstance(value, Fault):
-        hint = "add a condition for such states: ... if ... else None"
-        raise UsageError(f"{key.text} has no value in some state: {value.message}", hint=hint)
+        hint = "guard it with a condition: ... if ... else None"
+        raise UsageError(f"{key.text} cannot be evaluated in some state: {value.message}", hint=hint)
     return value
 
 

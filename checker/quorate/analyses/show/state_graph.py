@@ -106,5 +106,5 @@ def _find_lassos(build: ModelBuild, interrupted: Callable[[], bool]) -> tuple[li
     result = check(build, properties=names, interrupted=interrupted)
     checked = [prop for prop in result.properties if prop.name in names]
     unknown = [prop.name for prop in checked if isinstance(prop.verdict, Inconclusive)]
-    notes = (f"whether {', '.join(unknown)} is violated is not known, so no lasso of it is marked",) if unknown else ()
+    notes = (f"the check of {', '.join(unknown)} was inconclusive, so no lasso is marked",) if unknown else ()
     return [prop.verdict.trace for prop in checked if isinstance(prop.verdict, Violated)], notes

@@ -159,7 +159,7 @@ class RandomWalkSearch(BreadthFirstSearch):
         return Walks(self.seed, totals.walks, totals.longest, sum(totals.taken), seconds)
 
     def unchanged_variables(self, model: Model) -> tuple[str, ...]:
-        """Return the variables that had one value in all walks, except hidden ones and those of disabled actions."""
+        """Return the variables that had one value in all walks, unless hidden or written by a disabled action."""
         bits = list(self.totals.changed)
         for state in self.initial:
             bits = [bit | word ^ first for bit, word, first in zip(bits, state, self.initial[0], strict=True)]

@@ -212,7 +212,7 @@ class MemoryEmitter:
         if kind.is_scalar:
             return self.to_code(kind, value)
         if not is_narrow(kind):
-            raise TypeTooWide(f"{kind.describe()} is too wide for the key of a map or the element of a set")
+            raise TypeTooWide(f"{kind.describe()} is too wide to be a map key or a set element")
         if kind.has_bits:
             return value
         ref = self.spill(kind, value)
@@ -245,7 +245,7 @@ class MemoryEmitter:
                     reached = b.icmp_unsigned(">=", length, i64(size))
                     offset = b.select(reached, i64(kind.rank_offset(size)), offset)
                 return b.add(offset, self._rank_cells(ref, kind.element, length))
-        raise TypeTooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
+        raise TypeTooWide(f"{kind.describe()} cannot be a map key or a set element")
 
     def _rank_cells(self, ref: PackedRef, element: Type, count: Value) -> Value:
         """Emit the number whose digits are the ranks of the first `count` cells, most significant first."""
@@ -298,7 +298,7 @@ class MemoryEmitter:
                 self.set_seq_length(ref, length)
                 self._unrank_cells(ref, kind.element, length, b.sub(rank, offset))
                 return self.load(ref)
-        raise TypeTooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
+        raise TypeTooWide(f"{kind.describe()} cannot be a map key or a set element")
 
     def _unrank_cells(self, ref: PackedRef, element: Type, count: Value, rank: Value) -> None:
         if element.cardinality == 0:

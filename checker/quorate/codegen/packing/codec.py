@@ -75,7 +75,7 @@ def decode(kind: Type, packed: int) -> Any:
     """Unpack an integer into a canonical value; the inverse of `encode`."""
     match kind:
         case NothingType():
-            raise TypeError("nothing has no value")
+            raise TypeError("cannot decode a value of the empty type")
         case OptionType():
             if packed == 0:
                 return None

@@ -63,7 +63,7 @@ def max_code(kind: Type) -> int:
         case SeqType():
             length = kind.max_len
             return length << (length * width(kind.element)) | _max_repeated_code(*_cell_type_and_count(kind))
-    raise TypeTooWide(f"{kind.describe()} has no packed form")
+    raise TypeTooWide(f"{kind.describe()} cannot be stored in a packed state")
 
 
 def _max_repeated_code(kind: Type, times: int) -> int:
@@ -159,7 +159,7 @@ def _cell_type_and_count(kind: Type) -> tuple[Type, int]:
             return BoolType(), kind.element.cardinality
         case SetType() | BagType():
             return slot_kind(kind), kind.slots
-    raise TypeTooWide(f"{kind.describe()} has no packed form")
+    raise TypeTooWide(f"{kind.describe()} cannot be stored in a packed state")
 
 
 @dataclass(frozen=True)

@@ -85,7 +85,7 @@ class SortedSlotEmitter(MemoryEmitter):
                 self._compare_words(length, self.seq_length(right_ref), is_less, done)
                 self._compare_cells(left_ref, right_ref, length, is_less, done)
             case _:
-                raise TypeTooWide(f"{kind.describe()} has no order")
+                raise TypeTooWide(f"values of {kind.describe()} cannot be ordered")
         return None
 
     def _compare_words(self, left: Value, right: Value, is_less: MutableLocal, done: BasicBlock) -> None:

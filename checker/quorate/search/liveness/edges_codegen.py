@@ -68,8 +68,8 @@ def assign_labels(system: ir.System, required: Mapping[str, tuple[str, ...]]) ->
     spare = MAX_LABELS - sum(sizes)
     if spare < 0:
         widest = system.actions[sizes.index(max(sizes))].name
-        message = f"{sum(sizes):,} choices of arguments are to be told apart; {MAX_LABELS:,} are the most"
-        raise LoadError(message, hint=f"lower a parameter, or leave some arguments of {widest} out of fair_per")
+        message = f"the state graph must distinguish {sum(sizes):,} argument combinations; the limit is {MAX_LABELS:,}"
+        raise LoadError(message, hint=f"lower a parameter, or remove some arguments of {widest} from fair_per")
     labels, base = [], 0
     for action, digits, size in zip(system.actions, minimal, sizes, strict=True):
         all_digits = _label_digits(action, [choice.name for choice in action.choices])

@@ -101,7 +101,9 @@ class TransitionGraph:
             while has_more:
                 has_more = code.expand(ctypes.addressof(job))
                 if job[Job.STOP_REASON] != ExpansionStop.NONE:
-                    raise InternalError("a step fails that did not fail before", hint=BUG_REPORT_HINT)
+                    raise InternalError(
+                        "a step that succeeded in the search failed while the graph was built", hint=BUG_REPORT_HINT
+                    )
                 done += self._resolve_targets(code, job[Job.FILLED], done)
                 job[Job.FILLED], job[Job.EDGE_BASE] = 0, done
         self.offsets[expanded + 1 :] = done
@@ -120,7 +122,7 @@ class TransitionGraph:
             self.labels.ctypes.data + 2 * done,
         )
         if missing:
-            raise InternalError(f"{missing:,} successors of explored states were never found", hint=BUG_REPORT_HINT)
+            raise InternalError(f"{missing:,} successors are missing from the visited set", hint=BUG_REPORT_HINT)
         return pending
 
     def lookup_ids(self, rows: NDArray[np.uint64]) -> StateIds:
@@ -129,7 +131,7 @@ class TransitionGraph:
         origins, labels = np.zeros(len(rows), np.uint64), np.empty(len(rows), np.uint16)
         outputs = addresses(ids, labels)
         if self.resolve(store.states_address, *store.hash_index, *addresses(rows, origins), len(rows), *outputs):
-            raise InternalError("a state was looked for that was never found", hint=BUG_REPORT_HINT)
+            raise InternalError("a state is missing from the visited set", hint=BUG_REPORT_HINT)
         return ids
 
     # -- graph algorithms

@@ -51,7 +51,7 @@ def shortest_paths(
         if not len(bfs.frontier) and added == len(roots):
             break
         bfs.expand_level()
-    raise InternalError("no path leads to a loop that was found", hint=BUG_REPORT_HINT)
+    raise InternalError("the fair cycle is unreachable from the initial states", hint=BUG_REPORT_HINT)
 
 
 def close_lasso(
@@ -143,7 +143,7 @@ class _FairCycleBuilder:
         while bfs.expand_level():
             pass
         if bfs.result is None:
-            raise InternalError("a component without a fair loop was taken for one", hint=BUG_REPORT_HINT)
+            raise InternalError("a component marked as fair has no fair cycle", hint=BUG_REPORT_HINT)
         edge, state = bfs.result
         path = bfs.path_to(state)
         steps = [(self.label_between(old, new), new) for old, new in itertools.pairwise(path)]

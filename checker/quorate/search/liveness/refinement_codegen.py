@@ -1,4 +1,4 @@
-"""LLVM code generation for matching the edges of a concrete state graph against those of an abstract one.
+"""LLVM code generation for matching concrete edges against the edges of an abstract state graph.
 
 `images` maps each concrete state to its abstract state (u32). The `spec_` arrays, `pruned` and `labels` belong to the
 abstract graph.

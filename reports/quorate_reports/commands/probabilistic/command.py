@@ -46,35 +46,35 @@ class ChanceOptions:
 
     `Random` action arguments are drawn at random. Scheduling is nondeterministic, so an answer may be a range.
 
-    Exit code: 0 answered, 10 no queries or a target is unreachable, 20 the search stopped early, 150 it does not
-    load, 151 bad parameter, 2 usage, 255 internal.
+    Exit code: 0 computed, 10 no such property or a goal is unreachable, 20 the search stopped early, 150 the model
+    does not load, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)
     parameters: tuple[str, ...] = parameters_option("Set a parameter; low..high or a,b sweeps.")
-    only: tuple[str, ...] = option("--only", "Answer this question only; repeatable.", default=(), metavar="NAME")
+    only: tuple[str, ...] = option("--only", "Compute only this property; repeatable.", default=(), metavar="NAME")
     schedule: str = option(
         "--schedule",
-        "Who acts next: free (anybody may), or uniform (each possible step is as likely as its rate says).",
+        "Choose the next step: free (nondeterministically) or uniform (randomly, weighted by rate).",
         default="free",
         metavar="HOW",
         choices=("free", "uniform"),
     )
     measured: Path | None = option(
         "--measured",
-        "Uniform, by the times in an answer of `check-log --format json`.",
+        "Use the uniform schedule with rates measured by `check-log --format json`.",
         metavar="FILE",
         type=Path,
     )
-    run: bool = option("--run", "Show the likeliest run to each, and save it.", default=False)
+    run: bool = option("--run", "Show and save the most probable trace to each goal.", default=False)
     faults: FaultBudgets | None = faults_option()
     max_states: str | None = option("--max-states", "Stop at N distinct states.", metavar="N", group=LIMITS)
     max_time: str | None = max_time_option()
     plot: Path | None = option(
-        "--plot", "Draw the curves as FILE.svg.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
+        "--plot", "Plot the results in this SVG file.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
     )
     report: Path | None = option(
-        "--report", "Also write the answers as a page, FILE.html.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
+        "--report", "Also write the results to this HTML file.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
     )
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()
@@ -86,9 +86,11 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
     points = parse_parameters(model, options.parameters)
     instances = [model(**point) for point in points.points]
     if points.swept and as_json:
-        raise UsageError("--format json has one point, not a sweep", hint="give each parameter one value")
+        raise UsageError("--format json does not support a parameter sweep", hint="give each parameter one value")
     if points.swept and options.report is not None:
-        raise UsageError("--report has one point, not a sweep", hint="give each parameter one value, or use --plot")
+        raise UsageError(
+            "--report does not support a parameter sweep", hint="give each parameter one value, or use --plot"
+        )
     for flag, path in (("--plot in", options.plot), ("--report in", options.report)):
         if path is not None:
             require_writable(path.parent, flag)
@@ -147,11 +149,11 @@ def load_measured_rates(path: Path, model: Model) -> dict[str, float]:
         seconds = {name: stats["seconds"] for name, stats in seen.items()}
     except (ValueError, TypeError, KeyError, AttributeError):
         hint = f"quorate check-log ADAPTER LOG --format json > {shell.quote(str(path))}"
-        raise UsageError(f"{path} has no times of steps", hint=hint) from None
+        raise UsageError(f"{path} is not a check-log report with step durations", hint=hint) from None
     missing = [act.name for act in model.actions if act.kind != "init" and not seconds.get(act.name)]
     if missing:
-        hint = "log where it begins and where it ends"
-        raise UsageError(f"{path} has no times of {join_names(missing)}", hint=hint)
+        hint = "log both the start and the end of each action"
+        raise UsageError(f"{path} has no durations for {join_names(missing)}", hint=hint)
     return {name: 1 / duration for name, duration in seconds.items() if duration}
 
 

@@ -23,7 +23,7 @@ def plot_results(results: Sequence[ChanceResult], swept: Sequence[str]) -> str:
         return _plot_sweep(title, results, swept)
     answers = [answer for answer in first.answers if answer.curve]
     if not answers:
-        raise UsageError("there is no curve to draw", hint="sweep over a parameter, or ask with @expected or within=")
+        raise UsageError("there is no curve to plot", hint="sweep over a parameter, or use @expected or within=")
     return _plot_cumulative(title, answers)
 
 
@@ -44,10 +44,12 @@ def _plot_cumulative(title: str, answers: Sequence[Answer]) -> str:
 def _plot_sweep(title: str, results: Sequence[ChanceResult], swept: Sequence[str]) -> str:
     [axis, *others] = swept
     if others or not all(type(result.parameters[axis]) is int for result in results):
-        raise UsageError("--plot draws a sweep over one number", hint="give the other parameters one value")
+        raise UsageError(
+            "--plot needs a sweep over exactly one integer parameter", hint="give the other parameters one value"
+        )
     kinds = {answer.kind for answer in results[0].answers}
     if len(kinds) > 1:
-        raise UsageError("--plot draws chances or numbers of steps, not both", hint="choose some with --only")
+        raise UsageError("--plot cannot mix probabilities and expected steps", hint="select one kind with --only")
     [kind] = kinds
     curves = []
     for index, answer in enumerate(results[0].answers):

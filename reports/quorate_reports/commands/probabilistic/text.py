@@ -32,7 +32,9 @@ def write_chance_report(page: TextPage, result: ChanceResult) -> None:
         if answer.run is not None:
             trace, probability = answer.run
             page.blank()
-            page.line(f"The likeliest run there has a chance of {format_number(probability, 'chance')}:", indent=2)
+            page.line(
+                f"The most probable trace to the goal has probability {format_number(probability, 'chance')}:", indent=2
+            )
             page.blank()
             write_steps(page, trace)
         page.blank()
@@ -49,7 +51,7 @@ def write_truncation_notes(page: TextPage, result: ChanceResult) -> None:
 def truncation_notes(result: ChanceResult) -> list[str]:
     """Return one sentence for each bound or limit that left the state space incompletely explored."""
     reasons = [cut.condition for cut in result.cuts] + ([] if result.stopped is None else [result.stopped.reason])
-    return [f"not everything was explored, so the answers are less precise: {printable(why)}" for why in reasons]
+    return [f"the state space is incomplete, so the results are less precise: {printable(why)}" for why in reasons]
 
 
 def write_sweep_table(page: TextPage, swept: Sequence[str], rows: Sequence[tuple[Sequence[str], ChanceResult]]) -> None:
@@ -85,7 +87,7 @@ def format_answer(answer: Answer) -> str:
     suffix = _within_suffix(answer)
     if answer.kind == "expected":
         if minimum.low == math.inf:
-            return "it may never happen, so there is no average"
+            return "infinite on average, because the goal may never be reached"
         suffix = f" {_step_unit(answer)}s on average"
     low, high = _format_bounds(answer)
     if maximum.high == math.inf:
@@ -111,7 +113,7 @@ def _format_bounds(answer: Answer) -> tuple[str, str]:
 def _format_cell(answer: Answer) -> str:
     """Format an answer for the sweep table, without its unit."""
     if answer.greatest.high == math.inf:
-        return "may never be" if answer.least.low == math.inf else f"{_format_bounds(answer)[0]} or more"
+        return "infinite" if answer.least.low == math.inf else f"{_format_bounds(answer)[0]} or more"
     low, high = _format_bounds(answer)
     return low if low == high else f"{low} to {high}"
 
@@ -148,13 +150,13 @@ def answer_notes(answer: Answer) -> Iterator[str]:
     if answer.doc:
         yield printable(" ".join(answer.doc.partition("\n\n")[0].split()))
     if answer.kind == "expected" and (p99 := answer.by(0.99)) is not None and (median := answer.by(0.5)) is not None:
-        yield f"Half of all runs get there within {median}, 99 % within {p99}."
+        yield f"Half of all runs reach the goal within {median}, 99 % within {p99}."
     if answer.never:
         explored = answer.greatest.high == 0 or answer.least.low == math.inf
-        yield "No run gets there." if explored else "It is true in none of the states that were found."
+        yield "The goal is unreachable." if explored else "No explored state satisfies the goal."
     elif answer.greatest.low == math.inf > answer.least.low:
-        yield "Some order of events puts it off for ever; --schedule uniform leaves the order to chance."
+        yield "Some scheduler may postpone the goal forever; --schedule uniform picks steps at random."
     elif answer.least.high < answer.greatest.low and format_number(answer.least.high, "") != format_number(
         answer.greatest.low, ""
     ):
-        yield "It depends on who acts next; --schedule uniform leaves that to chance."
+        yield "The result depends on the scheduler; --schedule uniform picks steps at random."

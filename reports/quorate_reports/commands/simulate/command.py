@@ -51,8 +51,8 @@ class SimulateOptions:
 
     A violation is shrunk, shown and saved as in `check`. Finding none proves nothing: other walks may find one.
 
-    Exit code: 20 nothing was found, 11 deadlock, 12 safety, 14 assertion, 75 the model failed, 10 vacuous, 150 it does
-    not load, 151 bad parameter, 2 usage, 255 internal.
+    Exit code: 20 no violation found, 11 deadlock, 12 safety, 14 assertion, 75 runtime error, 10 vacuous, 150 the model
+    does not load, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)
@@ -60,24 +60,26 @@ class SimulateOptions:
     only: tuple[str, ...] = option("--only", "Check this property only; repeatable.", default=(), metavar="PROPERTY")
     along: str | None = along_option()
     seed: int | None = option(
-        "--seed", "Take the same walks again.  [default: others each time]", metavar="N", type=int_range(0, 999_999_999)
+        "--seed", "Seed for repeatable walks.  [default: random]", metavar="N", type=int_range(0, 999_999_999)
     )
     depth: int | None = option(
         "--depth",
-        "Steps of a walk at most.  [default: 100; with --along 25]",
+        "Maximum steps per walk.  [default: 100; with --along 25]",
         metavar="N",
         type=int_range(1, 1_000_000),
     )
-    walks: str | None = option("--walks", "How many walks to take (as 10M).", metavar="N", group=LIMITS)
+    walks: str | None = option("--walks", "Number of walks, such as 10M.", metavar="N", group=LIMITS)
     max_time: str | None = max_time_option("Stop after TIME (90, 90s, 5m, 1h).  [default: 10s, without --walks]")
     faults: FaultBudgets | None = faults_option()
-    deadlock: bool = option("--deadlock", "A state without any step is a violation.", default=False, group=ENGINE)
+    deadlock: bool = option(
+        "--deadlock", "Report a state with no enabled step as a deadlock.", default=False, group=ENGINE
+    )
     threads: str | None = option(
-        "--threads", "Threads that walk.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False
+        "--threads", "Number of threads.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False
     )
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()
-    verbose: bool = option("-v --verbose", "Counts, times and coverage too.", default=False, rerun=False)
+    verbose: bool = option("-v --verbose", "Also show counts, timings and coverage.", default=False, rerun=False)
     quiet: bool = quiet_option()
 
 
@@ -88,7 +90,7 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     load = time.perf_counter() - start
     points = parse_parameters(model, options.parameters)
     if points.swept:
-        raise UsageError("simulate walks at one point, not along a sweep", hint="give each parameter one value")
+        raise UsageError("simulate does not support a parameter sweep", hint="give each parameter one value")
     instance = model(**points.points[0])
     progress = ProgressLine(sys.stderr, width=errors.width)
     try:

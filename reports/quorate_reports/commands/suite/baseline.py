@@ -17,6 +17,7 @@ from quorate_reports.text.wording import pluralize
 VERSION = 3
 MAX_LISTED_DEPTHS = 3
 """The number of BFS depths with a changed state count that are reported individually."""
+REGENERATE_HINT = "run `quorate test --update` to regenerate it"
 COUNT_FIELDS = ("generated", "distinct", "depth", "terminal", "cut")
 
 
@@ -27,20 +28,20 @@ def read_baseline(path: Path) -> dict[str, BaselineCounts]:
     try:
         data = read_toml(path)
     except UsageError as error:
-        raise UsageError(error.message, hint="`quorate test --update` writes it anew") from None
+        raise UsageError(error.message, hint=REGENERATE_HINT) from None
     version = data.get("version")
     if version not in (VERSION, legacy_config.VERSION):
-        message = f"{path} is of version {version!r}, and this Quorate reads {legacy_config.VERSION} and {VERSION}"
-        raise UsageError(message, hint="`quorate test --update` writes it anew")
+        message = f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} and {VERSION}"
+        raise UsageError(message, hint=REGENERATE_HINT)
     try:
         checks = data.get("check", [])
         checks = checks if version == VERSION else map(legacy_config.upgrade_baseline_entry, checks)
         return {entry["name"]: _parse_counts(entry) for entry in checks}
     except KeyError as error:
-        problem = f"a check in it lacks {error.args[0]}"
+        problem = f"a check lacks the key {error.args[0]}"
     except (AttributeError, TypeError, ValueError):
-        problem = "a value in it has the wrong type"
-    raise UsageError(f"{path} is damaged: {problem}", hint="`quorate test --update` writes it anew")
+        problem = "a value has the wrong type"
+    raise UsageError(f"{path} is damaged: {problem}", hint=REGENERATE_HINT)
 
 
 def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
@@ -104,11 +105,11 @@ def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str
     if new.stopped_early or (changes and old.verdict in ("violated", "inconclusive")):
         return tuple(changes)
     changes += [*_diff_properties(old, new), *_diff_actions(old, new), *_diff_levels(old, new)]
-    for name, noun in (("terminal", "terminal state"), ("cut", "cut step"), ("generated", "generated step")):
+    for name, noun in (("terminal", "terminal state"), ("cut", "pruned step"), ("generated", "generated step")):
         if getattr(old, name) != getattr(new, name):
             changes.append(_delta(getattr(old, name), getattr(new, name), noun))
     if not changes and old.digest and old.digest != new.digest:
-        changes.append("as many states as before at each depth, but not the same ones")
+        changes.append("the reachable states changed, although their number at each depth did not")
     return (*changes, *_diff_coverage(old, new))
 
 
@@ -117,9 +118,9 @@ def _diff_verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         return f"{counts.verdict} ({counts.property})" if counts.property else counts.verdict
 
     if (old.verdict, old.property) != (new.verdict, new.property):
-        yield f"it was {describe(old)}, and is {describe(new)}"
+        yield f"the verdict changed from {describe(old)} to {describe(new)}"
     elif old.steps != new.steps:
-        yield f"the counterexample has {pluralize(new.steps or 0, 'step')}, and had {old.steps or 0}"
+        yield f"the counterexample has {pluralize(new.steps or 0, 'step')} instead of {old.steps or 0}"
 
 
 def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
@@ -128,9 +129,9 @@ def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         if before is None:
             yield f"property {name} is new: {after}"
         elif after is None:
-            yield f"property {name} is gone"
+            yield f"property {name} was removed"
         elif before != after and name not in (old.property, new.property):
-            yield f"property {name} was {before}, and is {after}"
+            yield f"property {name} changed from {before} to {after}"
 
 
 def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
@@ -141,11 +142,11 @@ def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         if before is None:
             yield f"action {name} is new"
         elif after is None:
-            yield f"action {name} is gone"
+            yield f"action {name} was removed"
         elif before[1] and not after[1]:
             yield f"action {name} no longer fires"
         elif after[1] and not before[1]:
-            yield f"action {name} fires, which it did not"
+            yield f"action {name} now fires"
         elif before[1] != after[1]:
             yield f"action {name}: {_delta(before[1], after[1], 'step')}"
 
@@ -156,8 +157,8 @@ def _diff_levels(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     for depth, before, after in changed[:MAX_LISTED_DEPTHS]:
         yield f"{_delta(before, after, 'state')} at depth {depth}"
     if len(changed) > MAX_LISTED_DEPTHS:
-        total = _delta(sum(old.levels), sum(new.levels), "state") if old.distinct != new.distinct else "as many states"
-        yield f"and at {len(changed) - MAX_LISTED_DEPTHS} more depths; {total} in all"
+        total = _delta(sum(old.levels), sum(new.levels), "state") if old.distinct != new.distinct else "no change"
+        yield f"changes at {pluralize(len(changed) - MAX_LISTED_DEPTHS, 'more depth')}; {total} in total"
 
 
 def _diff_coverage(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
@@ -166,11 +167,11 @@ def _diff_coverage(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         if before == after:
             continue
         if after is None:
-            yield f"condition {condition} was {before}, and is no longer so, or is gone"
+            yield f"condition {condition} was removed or is no longer reported as {before}"
         elif before is None:
-            yield f"condition {condition} is {after}"
+            yield f"condition {condition} is now {after}"
         else:
-            yield f"condition {condition} was {before}, and is {after}"
+            yield f"condition {condition} changed from {before} to {after}"
 
 
 def _delta(old: int, new: int, noun: str) -> str:

@@ -64,11 +64,13 @@ class TestOptions:
     suites: tuple[str, ...] = variadic_argument(
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
-    update: bool = option("--update", "Write the baseline, quorate.lock, anew.", default=False)
+    update: bool = option("--update", "Regenerate the baseline, quorate.lock.", default=False)
     all: bool = option("--all", "Run the big checks too.", default=False)
-    only: tuple[str, ...] = option("--only", "Run those named like 'raft*'; repeatable.", default=(), metavar="PATTERN")
+    only: tuple[str, ...] = option(
+        "--only", "Run only matching checks, as in 'raft*'; repeatable.", default=(), metavar="PATTERN"
+    )
     workers: str | None = option(
-        "--workers", "Checks at a time.  [default: one per processor]", metavar="N", rerun=False
+        "--workers", "Checks to run in parallel.  [default: one per processor]", metavar="N", rerun=False
     )
     max_time: str | None = max_time_option("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
     folder: Path | None = folder_option()
@@ -95,8 +97,8 @@ class TestCommand:
         selected = [entry for entry in entries if self._is_selected(entry)]
         name = " ".join(suite.name for suite in suites)
         if not selected:
-            hint = "--only takes patterns such as 'raft*'; big checks run with --all"
-            raise NothingCheckedError(f"{name} has no check to run", hint=hint)
+            hint = "give --only a pattern such as 'raft*', or add --all to run big checks"
+            raise NothingCheckedError(f"{name} has no checks to run", hint=hint)
         skipped = sum(entry.size == BIG_SIZE for entry in entries) if not options.all and not options.only else 0
         if time_limit is not None:
             selected = [replace(entry, limits={"max_time": time_limit, **entry.limits}) for entry in selected]
@@ -120,11 +122,9 @@ class TestCommand:
         suites = list({suite.protocol or suite.path.resolve(): suite for suite in requested}.values())
         for suite in suites:
             if not suite.entries:
-                raise NothingCheckedError(
-                    f"{suite.path} has no check", hint='write a [[check]] with model = "..." in it'
-                )
+                raise NothingCheckedError(f"{suite.path} has no checks", hint='add a [[check]] with model = "..."')
             if self.options.update and suite.protocol is not None:
-                hint = f"quorate new mine --like {suite.protocol} writes a copy with a baseline"
+                hint = f"run `quorate new mine --like {suite.protocol}` for a copy with a baseline"
                 raise UsageError(f"the shipped suite {suite.protocol} has no baseline to update", hint=hint)
             if self.options.update:
                 require_writable(suite.lock.parent, "--update in")
@@ -140,7 +140,7 @@ class TestCommand:
         except UsageError as error:
             if not self.options.update:
                 raise
-            self.errors.line(("note: ", WARN), f"{error.message}; all of it is written anew")
+            self.errors.line(("note: ", WARN), f"{error.message}; regenerating the whole baseline")
             return {}
 
     def _is_selected(self, entry: SuiteEntry) -> bool:

@@ -178,7 +178,7 @@ def find_suite(path: Path | None) -> Path:
     if project.is_file() and "quorate" in read_toml(project).get("tool", {}):
         return project
     hint = "name a shipped protocol (quorate test raft), or write quorate.toml with a [[check]] for each model"
-    raise UsageError("there is no suite here: no quorate.toml, and no [tool.quorate] in pyproject.toml", hint=hint)
+    raise UsageError("no suite found: no quorate.toml, and no [tool.quorate] in pyproject.toml", hint=hint)
 
 
 def read_suite(path: Path) -> Suite:
@@ -213,7 +213,7 @@ def read_toml(path: Path) -> dict[str, Any]:
     try:
         return tomllib.loads(source)
     except tomllib.TOMLDecodeError as error:
-        raise UsageError(f"{path} is no TOML: {error}", hint=_non_ascii_hint(error, source)) from None
+        raise UsageError(f"{path} is not valid TOML: {error}", hint=_non_ascii_hint(error, source)) from None
     except RecursionError:
         raise UsageError(f"{path} is nested too deeply") from None
 
@@ -225,7 +225,7 @@ def _non_ascii_hint(error: tomllib.TOMLDecodeError, source: str) -> str | None:
     lookalike = next(filter(None, map(ascii_hint, line)), None)
     if lookalike is not None:
         return f"{lookalike}: {line}"
-    return None if line.isascii() else f'names with other letters than a to z need quotes, as in "höhe" = 3: {line}'
+    return None if line.isascii() else f'quote names with non-ASCII letters, as in "höhe" = 3: {line}'
 
 
 def _read_entries(path: Path, ancestors: tuple[Path, ...]) -> Iterator[SuiteEntry]:
@@ -238,12 +238,14 @@ def _read_entries(path: Path, ancestors: tuple[Path, ...]) -> Iterator[SuiteEntr
         data = copied | data.get("tool", {}).get("quorate", {})
     unknown = [key for key in data if key not in TOP_LEVEL_KEYS]
     if unknown:
-        hint = did_you_mean(unknown[0], TOP_LEVEL_KEYS) or "a suite has `include`, `highlight` and [[check]]"
-        raise UsageError(f"{path}: {unknown[0]} means nothing in a suite", hint=hint)
-    for name in require_list(path, as_list(data.get("include", [])), str, "include is a list of file names"):
+        hint = did_you_mean(unknown[0], TOP_LEVEL_KEYS) or "use only `include`, `highlight` and [[check]]"
+        raise UsageError(f"{path}: unknown key {unknown[0]}", hint=hint)
+    for name in require_list(path, as_list(data.get("include", [])), str, "include must be a list of file names"):
         yield from _read_entries(_base_folder(path) / name, (*ancestors, path.resolve()))
-    checks = require_list(path, as_list(data.get("check", [])), dict, "check is written [[check]]")
-    highlight = require_list(path, as_list(data.get("highlight", [])), str, "highlight is a list of property names")
+    checks = require_list(path, as_list(data.get("check", [])), dict, "check must be written as [[check]]")
+    highlight = require_list(
+        path, as_list(data.get("highlight", [])), str, "highlight must be a list of property names"
+    )
     for number, table in enumerate(checks, start=1):
         yield replace(_parse_entry(table, f"{path}, check {number}", _base_folder(path)), highlight=tuple(highlight))
 
@@ -258,11 +260,13 @@ def require_list(path: Path, value: Any, item_type: type, message: str) -> list[
 def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> SuiteEntry:
     settings = {key: parse_value(key, value, location) for key, value in legacy_config.upgrade_check(table).items()}
     if not settings.get("model"):
-        raise UsageError(f"{location}: it names no model", hint='write model = "raft", or model = "my_raft.py:Raft"')
+        raise UsageError(
+            f"{location}: the model key is missing", hint='write model = "raft", or model = "my_raft.py:Raft"'
+        )
     modes = [key for key in ("allow", "forbid", "verdict", "engine") if key in settings]
     is_sequence = "allow" in settings or "forbid" in settings
     if is_sequence and len(modes) > 1:
-        raise UsageError(f"{location}: {modes[0]} and {modes[1]} do not go together", hint="make two checks of it")
+        raise UsageError(f"{location}: {modes[0]} and {modes[1]} cannot be combined", hint="split it into two checks")
     mode = modes[0] if is_sequence else settings.get("engine", "check")
     reject_ignored_keys(settings, mode, location)
     return SuiteEntry(

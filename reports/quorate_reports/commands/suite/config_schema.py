@@ -22,12 +22,11 @@ ValueParser = Callable[[Any, str], Any]
 def parse_value(key: str, value: Any, location: str) -> Any:
     """Parse the value of one key of a check. Raises UsageError for an unknown key or an invalid value."""
     if key not in PARSERS:
-        raise UsageError(
-            f"{location}: there is no {key}", hint=did_you_mean(key, PARSERS) or f"it has {', '.join(PARSERS)}"
-        )
+        hint = did_you_mean(key, PARSERS) or f"use one of {', '.join(PARSERS)}"
+        raise UsageError(f"{location}: unknown key {key}", hint=hint)
     parsed = PARSERS[key](value, f"{location}: {key}")
     if parsed is None:
-        raise UsageError(f"{location}: {key} = {value!r} is of the wrong kind", hint=HINTS.get(key, "write a text"))
+        raise UsageError(f"{location}: {key} = {value!r} has the wrong type", hint=HINTS.get(key, "write a string"))
     return parsed
 
 
@@ -38,9 +37,11 @@ def reject_ignored_keys(settings: Mapping[str, Any], mode: str, location: str) -
     """
     for key in settings:
         if key in IGNORED_KEYS.get(mode, ()):
-            raise UsageError(f"{location}: {key} means nothing with {mode}", hint=f"leave {key} out")
+            raise UsageError(f"{location}: {key} has no effect with {mode}", hint=f"remove {key}")
         if key in VIOLATION_KEYS and settings.get("verdict") != "violated":
-            raise UsageError(f"{location}: {key} is that of a violation", hint='add verdict = "violated"')
+            raise UsageError(
+                f"{location}: {key} applies only to an expected violation", hint='add verdict = "violated"'
+            )
 
 
 def format_parameter(value: Any) -> str:
@@ -61,7 +62,7 @@ def _parse_string(value: Any, _: str) -> str | None:
 def _choice_parser(choices: Sequence[str]) -> ValueParser:
     def parse_choice(value: Any, location: str) -> str:
         if value not in choices:
-            hint = did_you_mean(str(value), choices) or f"it is one of {', '.join(choices)}"
+            hint = did_you_mean(str(value), choices) or f"use one of {', '.join(choices)}"
             raise UsageError(f"{location} cannot be {value!r}", hint=hint)
         return str(value)
 
@@ -134,6 +135,6 @@ HINTS = {
     "faults": "write { crash = 1 }",
     "deadlock": "write true or false",
     "properties": 'write ["agreement"]',
-    **dict.fromkeys(LIMITS, "write a number, or a text such as the command line takes"),
-    **dict.fromkeys(PIN_KEYS, "write a whole number"),
+    **dict.fromkeys(LIMITS, "write a number, or a string as on the command line"),
+    **dict.fromkeys(PIN_KEYS, "write a non-negative integer"),
 }

@@ -34,7 +34,7 @@ class LegacyCheckAssertions:
         if property is not None:
             self.result.assert_violates(property)
         elif self.result.trace is None:
-            raise AssertionError(f"nothing fails\n{self.result}")
+            raise AssertionError(f"no property is violated\n{self.result}")
         return self
 
 

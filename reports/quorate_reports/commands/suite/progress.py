@@ -109,7 +109,7 @@ class SuiteProgressTable:
             "" if progress is None else f"{progress.distinct:,}",
             "" if progress is None else f"{format_rate(progress.rate)}/s",
             "" if progress is None else f"{progress.depth:,}",
-            Text("runs", DIM),
+            Text("running", DIM),
             Text(printable(name)),
         )
 

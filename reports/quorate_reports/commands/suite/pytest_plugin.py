@@ -35,13 +35,13 @@ def quorate_fixture() -> LegacyFixture:
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("quorate")
     group.addoption("--quorate-big", action="store_true", help="run the big checks of quorate.toml too")
-    group.addoption("--quorate-receipt", metavar="FILE", help="write there what tests with schedules have shown")
-    group.addoption("--quorate-seed", metavar="SEED", help="try other schedules: any text, such as today's date")
+    group.addoption("--quorate-receipt", metavar="FILE", help="write the results of schedules tests to FILE")
+    group.addoption("--quorate-seed", metavar="SEED", help="seed for other schedules: any string, such as a date")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "quorate: a check of a quorate.toml")
-    config.addinivalue_line("markers", "quorate_big: a big one, which --quorate-big has run")
+    config.addinivalue_line("markers", "quorate: a check from quorate.toml")
+    config.addinivalue_line("markers", "quorate_big: a big check, run only with --quorate-big")
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -123,7 +123,7 @@ class SuiteFile(pytest.File):
         except QuorateError as error:
             raise self.CollectError(error.message) from None
         if not entries:
-            raise self.CollectError("nothing was checked: the suite has no check")
+            raise self.CollectError("nothing was checked: the suite has no checks")
         for entry in entries:
             yield SuiteItem.from_parent(self, name=entry.name, entry=entry)
 
@@ -140,7 +140,7 @@ class SuiteItem(pytest.Item):
 
     def setup(self) -> None:
         if self.entry.size == "big" and not self.config.getoption("--quorate-big"):
-            pytest.skip("big; --quorate-big has it run")
+            pytest.skip("big check; run it with --quorate-big")
 
     def runtest(self) -> None:
         """Run the check and compare its result with the expectation and the baseline."""

@@ -177,7 +177,7 @@ def format_summary(report: SuiteReport) -> str:
     if unfinished:
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
     if report.stale:
-        parts.append(f"{pluralize(len(report.stale), 'check')} of the baseline stale")
+        parts.append(f"{pluralize(len(report.stale), 'stale check')} in the baseline")
     if report.left_out:
-        parts.append(f"{report.left_out} big left out")
+        parts.append(f"{pluralize(report.left_out, 'big check')} skipped")
     return "; ".join([*parts, format_duration(report.seconds)])

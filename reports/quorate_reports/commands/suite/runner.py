@@ -213,15 +213,15 @@ def _run_sequence(
     result = follow_sequence(model, entry.sequence, interrupted=interrupted, on_progress=on_progress, **limits)
     step = f"step {result.steps + 1}, {result.blocked},"
     if result.stopped is not None:
-        reason = f"{result.stopped.reason}, and {step} did not happen"
+        reason = f"{result.stopped.reason}, and {step} was not reached"
         return EntryOutcome(entry, result.stopped.name, Exit.INCONCLUSIVE, 0.0, problems=(reason,))
     verdict = "allowed" if result.is_possible else "forbidden"
     if verdict == entry.verdict == "forbidden" and not result.is_forbidden:
-        reason = f"{NOTHING_CHECKED}: {step} cannot happen, so that the last one was not tried"
+        reason = f"{NOTHING_CHECKED}: {step} cannot happen, so the last step was never tested"
         return EntryOutcome(entry, "vacuous", Exit.VACUOUS, 0.0, problems=(reason,))
     if verdict == entry.verdict:
         return EntryOutcome(entry, verdict, Exit.HOLDS, 0.0)
-    problems = ["it can happen"]
+    problems = ["the forbidden sequence can happen"]
     if not result.is_possible:
         problems = [f"{step} cannot happen"]
         if result.nearest_attempt is not None and result.nearest_attempt.blocked is not None:
@@ -242,14 +242,23 @@ def _replay_trace(entry: SuiteEntry) -> EntryOutcome:
     if source is not None and not is_shipped_model(source):
         spec = resolve_spec(entry.folder, str(source))
         if model_file(spec) not in entry.allowed_files:
-            message = f"{path} is of {source}, which is not run unless the suite names it"
-            raise UsageError(message, hint="add a [[check]] of that model")
+            message = f"{path} is a trace of {source}, which the suite does not list"
+            raise UsageError(message, hint="add a [[check]] for that model")
     rerun = replay_saved_trace(trace, *resolve_trace_model(trace, spec, None, hint="quorate check MODEL")).result
     outcome = rerun.outcome
     if rerun.exit_code == Exit.HOLDS:
         return EntryOutcome(entry, outcome.name, Exit.HOLDS, 0.0)
     if isinstance(outcome, Still):
-        return EntryOutcome(entry, outcome.name, rerun.exit_code, 0.0, None, outcome.trace, None, ("it still happens",))
+        return EntryOutcome(
+            entry,
+            outcome.name,
+            rerun.exit_code,
+            0.0,
+            None,
+            outcome.trace,
+            None,
+            ("the saved failure still reproduces",),
+        )
     return EntryOutcome(entry, outcome.name, rerun.exit_code, 0.0, problems=(f"{outcome.name}: {outcome.reason}",))
 
 
@@ -307,13 +316,13 @@ def _unmet_expectations(
     is_expected = violates(entry.violates or "").matches
     if entry.violates is not None and violated is not None and not any(map(is_expected, [violated, *violated_names])):
         hint = did_you_mean(entry.violates, [violated, *(item.name for item in result.properties)])
-        problems.append(f"{entry.violates} was to be violated, and {violated} is{f'; {hint}' if hint else ''}")
+        problems.append(f"expected a violation of {entry.violates}, but found {violated}{f'; {hint}' if hint else ''}")
     if problems and counts is not None and counts.stopped_early:
         return tuple(problems)
     for pin, expected in entry.pins.items():
         actual = getattr(counts, pin, None)
         if actual is not None and actual != expected:
-            problems.append(f"{pin} is {actual:,}, where {expected:,} was expected")
+            problems.append(f"{pin} is {actual:,} (expected: {expected:,})")
     return tuple(problems)
 
 
@@ -369,7 +378,7 @@ def run_entries(
         for entry, outcome in jobs:
             yield _not_run_outcome(entry) if outcome is None else outcome
     except WorkerDied as error:
-        hint = "perhaps memory ran out: run fewer at a time with --workers 1, or set max_memory"
-        raise UsageError(f"the process that checked {error.job.name} was ended", hint=hint) from None
+        hint = "if memory ran out, use --workers 1 or set max_memory"
+        raise UsageError(f"the worker process for {error.job.name} was killed", hint=hint) from None
     finally:
         jobs.close()

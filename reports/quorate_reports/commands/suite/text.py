@@ -63,9 +63,7 @@ class SuiteTextWriter:
         for name in report.stale:
             page.line(("stale: ", WARN), printable(describe_note(StaleBaselineEntry(name, baselines))))
         for suite in missing:
-            note = (
-                f"there is no baseline {suite.lock}, so only verdicts were compared; `quorate test --update` writes it"
-            )
+            note = f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
             page.line(("note: ", WARN), note)
         if report.new:
             page.line(("note: ", WARN), describe_note(NotInBaseline(len(report.new))))

@@ -303,7 +303,7 @@ class FunctionTranslator:
     def _emit_call(self, inst: Instruction) -> None:
         name, *suffixes = inst.detail.split(".")
         if inst.detail == self.function.name and self.function.stack.keys() - self.variables.keys():
-            raise InternalError(f"there is no WebAssembly for {inst.detail}, which calls itself and has arrays")
+            raise InternalError(f"cannot translate {inst.detail} to WebAssembly: it is recursive and has stack arrays")
         if inst.detail in self.functions:
             self.emit(WasmOp.CALL, uleb128(self.functions[inst.detail]))
         elif name in INTRINSICS:
@@ -312,7 +312,7 @@ class FunctionTranslator:
                 self.emit(WasmOp.LOCAL_SET, uleb128(index))
             self.code += b"".join(INTRINSICS[name](*indices, *map(int, suffixes)))
         else:
-            raise InternalError(f"there is no WebAssembly for a call of {inst.detail}")
+            raise InternalError(f"cannot translate a call of {inst.detail} to WebAssembly")
 
     def _mask_to_width(self, kind: str) -> None:
         """Clear the bits above `kind` in the top stack value, if `kind` is narrower than 32 bits."""
@@ -324,7 +324,7 @@ class FunctionTranslator:
 def _select_opcode(opcodes: tuple[int, int], kind: str, *, signed: bool) -> int:
     if signed and TYPE_BITS[kind] < 32:
         # Narrow values are zero-extended in their register, so a signed operation would be wrong.
-        raise InternalError(f"there is no WebAssembly for {kind} with a sign")
+        raise InternalError(f"cannot translate a signed {kind} operation to WebAssembly")
     return opcodes[is_64_bit(kind)]
 
 
@@ -335,7 +335,7 @@ def _parse_constant(value: Value) -> int:
     try:
         number = int(value.name)
     except ValueError:
-        raise InternalError(f"there is no WebAssembly for the value {value.name}") from None
+        raise InternalError(f"cannot translate the value {value.name} to WebAssembly") from None
     bits = TYPE_BITS[value.type]
     number &= (1 << bits) - 1
     return number - (1 << bits) if bits >= 32 and number >> (bits - 1) else number

@@ -176,4 +176,4 @@ def _parse_operands(tokens: list[str]) -> tuple[Value, ...]:
 
 
 def _unsupported_line_error(line: str) -> InternalError:
-    return InternalError(f"there is no WebAssembly for this LLVM text: {line}")
+    return InternalError(f"cannot translate this LLVM IR to WebAssembly: {line}")

@@ -30,7 +30,7 @@ class ControlFlowGraph:
         self.loop_headers = {index for index, sources in predecessors.items() if any(p >= index for p in sources)}
         for loop in self.loop_headers:
             if any(p >= loop and _common_dominator(idom, loop, p) != loop for p in predecessors[loop]):
-                raise InternalError(f"{function.name} has a loop with two ways in, at {self.blocks[loop].name}")
+                raise InternalError(f"{function.name} has an irreducible loop at {self.blocks[loop].name}")
         self.merges = {index for index, sources in predecessors.items() if sum(p < index for p in sources) > 1}
         self.merge_children: dict[int, list[int]] = defaultdict(list)
         for index in sorted(self.merges, reverse=True):
