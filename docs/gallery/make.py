@@ -1,4 +1,4 @@
-"""Draws the counterexample of every broken variant, and the table in README.md: `make gallery`.
+"""Generator of the gallery (`make gallery`): a counterexample diagram for each broken variant, and README.md.
 
 The model tests compare their counterexamples with these diagrams, so a stale diagram fails a test.
 """
@@ -19,33 +19,32 @@ from quorate_reports.text.values import format_parameters
 
 FOLDER = Path(__file__).parent
 HEAD = """\
-# Gallery
+# Counterexample gallery
 
-The shortest counterexample of every broken variant of the library, at the smallest bounds that find it, as
-`quorate check` draws it. `make gallery` makes this page; what each protocol promises is told in
-[protocols.md](../reference/protocols/index.md). The report and the explorer are shown at the end.
+`quorate check` drew these counterexamples for the broken variants of the
+[protocol models](../reference/protocols/index.md). `make gallery` generates this page.
 
-**Two-phase commit**, if the coordinator does not wait for all:
+**Two-phase commit**, when the coordinator commits early:
 
-![One resource manager commits, and the other aborts](two-phase-commit-EagerCommit.svg)
+![One resource manager commits and the other aborts](two-phase-commit-EagerCommit.svg)
 
-**Gossip**, if a node takes whatever it hears last:
+**Gossip**, when a node accepts older versions:
 
-![A node that knew version 1 knows version 0 again](gossip-OverwritingGossip.svg)
+![A node returns from version 1 to version 0](gossip-OverwritingGossip.svg)
 
-**Paxos**, if an acceptor forgets what it promised:
+**Paxos**, when an acceptor forgets its promise:
 
 ![Two values are chosen](paxos-ForgetfulAcceptor.svg)
 
-## All of them
+## All broken variants
 
-| variant | at | violates | what is wrong |
-|---|---|---|---|
+| Variant | Parameters | Violated property |
+|---|---|---|
 """
 TAIL = """
-## The report of a check, and the explorer
+## HTML report and state explorer
 
-`quorate check MODEL --report out.html` and `quorate explore MODEL`; made by [make_screenshots.py](make_screenshots.py).
+These screenshots show `quorate check MODEL --report out.html` and `quorate explore MODEL`.
 
 ![The report](report-1280-light.png)
 
@@ -58,25 +57,38 @@ def picture_name(name: str, variant: type[Model]) -> str:
     return f"{name}-{variant.__name__}.svg"
 
 
+def broken_variants() -> list[tuple[str, type[Model]]]:
+    """Return (model name, variant) for every broken variant, sorted by model name."""
+    models = sorted([*load_installed_models(), ("gossip", Convergence)], key=lambda pair: pair[0])
+    return [(name, variant) for name, model in models for variant in find_variants(model)]
+
+
+def page_text() -> str:
+    """Return the text of README.md."""
+    rows = []
+    for name, variant in broken_variants():
+        assert variant.expected is not None
+        link = f"[`{name}:{variant.__name__}`]({picture_name(name, variant)})"
+        parameters = format_parameters({key: str(value) for key, value in variant.expected.found_at.items()})
+        rows.append(f"| {link} | {parameters} | `{variant.expected.property}` |\n")
+    return HEAD + "".join(rows) + TAIL
+
+
 def main() -> None:
     """Generate all diagrams and the page, and delete obsolete diagrams."""
-    rows, made = [], set()
-    for name, model in sorted([*load_installed_models(), ("gossip", Convergence)], key=lambda pair: pair[0]):
-        for variant in find_variants(model):
-            assert variant.expected is not None
-            result = check(variant(**variant.expected.found_at))
-            if not isinstance(result.verdict, Violated):
-                sys.exit(f"{name}:{variant.__name__} is not violated where it says")
-            file = picture_name(name, variant)
-            (FOLDER / file).write_text(sequence_to_svg(build_diagram(result.verdict.trace)), encoding="utf-8")
-            made.add(file)
-            story = " ".join((variant.__doc__ or "").strip().split("\n\n")[0].split())
-            at = format_parameters({key: str(value) for key, value in variant.expected.found_at.items()})
-            rows.append(f"| [`{name}:{variant.__name__}`]({file}) | {at} | {variant.expected.property} | {story} |")
+    drawn = set()
+    for name, variant in broken_variants():
+        assert variant.expected is not None
+        result = check(variant(**variant.expected.found_at))
+        if not isinstance(result.verdict, Violated):
+            sys.exit(f"{name}:{variant.__name__} has no counterexample at its `found_at` parameters")
+        file = picture_name(name, variant)
+        (FOLDER / file).write_text(sequence_to_svg(build_diagram(result.verdict.trace)), encoding="utf-8")
+        drawn.add(file)
     for old in FOLDER.glob("*.svg"):
-        if old.name not in made:
+        if old.name not in drawn:
             old.unlink()
-    (FOLDER / "README.md").write_text(HEAD + "\n".join(rows) + "\n" + TAIL, encoding="utf-8")
+    (FOLDER / "README.md").write_text(page_text(), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -193,9 +193,9 @@ def test_examples_json_lists_parameters_and_variants(quorate, models):
 
 @pytest.mark.slow
 def test_examples_are_grouped_like_protocol_reference(quorate, repository):
-    """Each shipped model is listed once, under the same heading as in docs/reference/protocols/index.md."""
-    page = (repository / "docs/reference/protocols/index.md").read_text()
-    sections = dict(re.findall(r"^## ([^\n]+)\n(.*?)(?=^## |\Z)", page, re.MULTILINE | re.DOTALL))
+    """Each group of `quorate examples` is one row of the index, whose linked pages describe the group's models."""
+    folder = repository / "docs/reference/protocols"
+    rows = re.findall(r"^\| (.+) \| (`.+`) \|$", (folder / "index.md").read_text(encoding="utf-8"), re.MULTILINE)
     listed: dict[str, list[str]] = {}
     for line in quorate("examples").out.splitlines()[:-1]:
         if line and not line.startswith(" "):
@@ -203,13 +203,13 @@ def test_examples_are_grouped_like_protocol_reference(quorate, repository):
         elif line.startswith("  ") and line[2] != " ":
             listed.setdefault(heading, []).append(line.split()[0])
     assert sorted(name for names in listed.values() for name in names) == sorted(installed_model_names())
-    misplaced = [
-        (idea, name)
-        for idea, names in listed.items()
-        for name in names
-        if f"`{name}`" not in sections[idea] and f"check {name}" not in sections[idea]
-    ]
-    assert misplaced == []
+    documented = []
+    for links, models in rows:
+        names = re.findall(r"`([\w-]+)`", models)
+        text = "".join((folder / page).read_text(encoding="utf-8") for page in re.findall(r"\]\((.+?)\)", links))
+        assert [name for name in names if f"`{name}`" not in text] == []
+        documented.append(sorted(names))
+    assert sorted(documented) == sorted(sorted(names) for names in listed.values())
 
 
 @pytest.mark.slow
