@@ -12,5 +12,5 @@ html_theme = "furo"
 extensions = ["myst_parser", "from_code"]
 myst_heading_anchors = 3
 # Contributor documentation is read in the repository, not on the site.
-exclude_patterns = ["architecture.md", "decisions", "warts.md"]
+exclude_patterns = ["architecture.md", "decisions"]
 html_copy_source = False

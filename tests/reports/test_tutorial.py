@@ -15,6 +15,7 @@ from reader import BLOCK, take_over
 
 PAGES = [
     "tutorial.md",
+    "tutorial-consensus.md",
     "how-to/write-a-model.md",
     "how-to/model-processes.md",
     "how-to/read-a-counterexample.md",
