@@ -2,6 +2,9 @@
 
 A cache hit loads in milliseconds, without generating or parsing LLVM IR. The cache is best-effort: if it cannot be read
 or written, the module is compiled without a warning.
+
+llvmlite does not report unresolved symbols, and calling one would crash, so compiled models call only the C library's
+memory functions and the Windows stack probe.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Solving the proof obligations of a parameterized proof with z3."""
+"""Solving the proof obligations of a parameterized proof with z3.
+
+z3 numbers sorts in order of first use in a process, so earlier proofs can change the work that a query takes.
+"""
 
 from __future__ import annotations
 
