@@ -145,7 +145,7 @@ def check(random, probe, folder):
         assert not differences, f"in the state\n{state}\n" + "\n".join(differences)
         loops.values(state)
     assert kernel.conditions() == kernel.native_conditions
-    of_properties = kernel.kernel.plans[len(kernel.system.actions)].first
+    of_properties = kernel.kernel.coverage_plans[len(kernel.system.actions)].first_word
     assert any(kernel.coverage[of_properties:])
     assert kernel.coverage[of_properties:] == loops.coverage[of_properties:]
 

@@ -242,7 +242,7 @@ def plain_state(state):
 
 def labelled_steps(model, state):
     """Return the successors of a state by action and arguments."""
-    names = {action.name: action.names for action in model.actions}
+    names = {action.name: action.arg_names for action in model.actions}
     return {
         (step.action, tuple(plain(step.arguments[name]) for name in names[step.action])): step.state
         for step in model.successors(state)

@@ -144,8 +144,15 @@ def test_unencodable_declaration_is_rejected_with_its_location():
     model = find_model("kafka")()
     goals = [prop for prop in model.model_properties() if prop.kind in ("invariant", "step_invariant")]
     outcome = prove_parameterized(
-        ModelBuild(model), goals, (), numbers(model), query_time=1, workers=1, stopped=lambda: True, report=lambda line: None
-    )  # fmt: skip
+        ModelBuild(model),
+        goals,
+        (),
+        numbers(model),
+        query_time=1,
+        workers=1,
+        stopped=lambda: True,
+        report=lambda line: None,
+    )
     assert not outcome.goals
     assert outcome.unsupported[0].span.source_line().strip().startswith("LeaderEpoch = ")
 

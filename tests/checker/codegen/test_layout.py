@@ -223,5 +223,5 @@ def test_cached_type_hash_does_not_affect_equality_or_pickling():
 
     hashed = made("One")
     hash(hashed)
-    assert {made("Other"), made("One")} == {hashed.named("Other"), hashed}
+    assert {made("Other"), made("One")} == {hashed.with_name("Other"), hashed}
     assert pickle.dumps(hashed) == pickle.dumps(made("One"))

@@ -70,7 +70,8 @@ def test_missing_llvmlite_prints_one_message_and_no_traceback(llvmlite, tmp_path
 def test_model_asserts_are_never_silently_stripped_by_python_o(level, tmp_path):
     """Regression test: under -O, Python skipped an assert that the compiled model failed, causing an internal error."""
     (tmp_path / "counter.py").write_text(ASSERTS)
-    via_finder = "from quorate.language.loading.finder import find_model; print(quorate.check(find_model('counter.py')).exit_code)"
+    via_finder = "from quorate.language.loading.finder import find_model; "
+    via_finder += "print(quorate.check(find_model('counter.py')).exit_code)"
     via_import = "import counter; quorate.check(counter.Counter)"
     runs = [
         subprocess.run(

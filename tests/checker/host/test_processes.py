@@ -51,7 +51,7 @@ def wait(pipe):
     ],
 )
 def test_children_exit_when_their_parent_is_killed(tasks, may_fork):
-    started = f"[start(task, may_fork={may_fork}) for task in ({', '.join(tasks)},)]"
+    started = f"[start_child(task, may_fork={may_fork}) for task in ({', '.join(tasks)},)]"
     script = f"{BEGIN}\nstarted = {started}\nstarted[0][0].join()"
     with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:
         for _ in tasks:

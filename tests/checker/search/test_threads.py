@@ -69,7 +69,7 @@ def test_interrupt_stops_a_multithreaded_search(in_small_batches, searched):
 def test_worker_thread_exception_propagates_to_the_caller(in_small_batches, searched, monkeypatch):
     model, options = searched
 
-    def fail(self, batch, *, more):
+    def fail(self, batch, *, has_more):
         raise OSError("no more")
 
     monkeypatch.setattr(batches.ExpanderThread, "finish_batch", fail)

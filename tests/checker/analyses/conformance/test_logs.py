@@ -178,7 +178,7 @@ def test_unknown_ids_map_to_next_free_node():
     lines = [line for pair in zip(opens, closes, strict=True) for line in pair]
     result, reader = answer(Drawer(), lines)
     assert isinstance(result, ConformingLog)
-    assert reader.names.ids_by_node == {"t1": "a", "t2": "b", "t3": "c"}
+    assert reader.mapper.ids_by_node == {"t1": "a", "t2": "b", "t3": "c"}
     result, _ = answer(Drawer(), [opens[0], closes[1]])
     assert result.event.line == 2
     with pytest.raises(UsageError, match="line 7"):
@@ -219,7 +219,7 @@ def test_non_json_lines_are_skipped_or_rejected(lines, skipped):
         result, reader = answer(Drawer(), lines)
         assert isinstance(result, ConformingLog)
         assert [line.number for line in reader.skipped] == skipped
-        assert result.event_count + reader.skips == reader.lines
+        assert result.event_count + reader.skips == reader.line_count
 
 
 class Words(Adapter):

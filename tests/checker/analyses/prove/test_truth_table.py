@@ -64,7 +64,7 @@ def table():
 
 def native_rows(sample, truths, numbers, most=None):
     """Evaluate the numbered atoms in Python, giving one row per sampled state and binding of the variables."""
-    names, conditions = truths.instances.bound, truths.vocabulary.conditions
+    names, conditions = truths.compiled.bound, truths.vocabulary.atoms
     tell = eval(f"lambda m, {', '.join(names)}: ({', '.join(conditions[n].text for n in numbers)},)")
     values = [list(sample.build.model.Writer) if name in "ij" else range(kind.hi + 1) for name, kind in names.items()]
     return [tell(view, *form) for view in list(sample.views(10_000))[:most] for form in itertools.product(*values)]
@@ -79,7 +79,7 @@ def test_atoms_do_not_mix_integer_types_with_equal_ranges():
 def test_atoms_that_fail_or_do_not_compile_are_excluded(table):
     """Regression: an atom lost its parentheses and did not compile, which silently ended lemma inference."""
     _, truths, _ = table
-    texts = [condition.text for condition in truths.vocabulary.conditions]
+    texts = [condition.text for condition in truths.vocabulary.atoms]
     assert "any((one in m.locked) == (i in m.locked) for one in m.Writer)" in texts
     assert "m.locked == 1" not in texts
     assert [texts[number] for number in truths.failing] == ["m.diary[i][0] == t"]
@@ -103,7 +103,7 @@ def test_clauses_of_up_to_two_literals_match_brute_force(table):
     reached = np.unique(np.array(native_rows(sample, truths, usable), dtype=np.uint8), axis=0)
     compared = 0
     for _ in range(5):
-        bad_row = random.integers(2, size=(1, len(truths.vocabulary.conditions)), dtype=np.uint8)
+        bad_row = random.integers(2, size=(1, len(truths.vocabulary.atoms)), dtype=np.uint8)
         differs = reached != bad_row[0, usable]
         units = [(n,) for n in range(len(usable)) if differs[:, n].all()]
         others = itertools.combinations((n for n in range(len(usable)) if (n,) not in units), 2)

@@ -184,7 +184,7 @@ def cheat(changes):
 @pytest.mark.parametrize(("changes", "doubt"), CHEATS.values(), ids=CHEATS)
 def test_edit_that_hides_the_bug_is_reported(receipt_of, changes, doubt):
     receipt = receipt_of(cheat(changes))
-    assert doubt in {type(finding).__name__ for finding in receipt.doubts}
+    assert doubt in {type(finding).__name__ for finding in receipt.findings}
     assert receipt.exit_code is Exit.VACUOUS
     assert not receipt.is_clean
 
@@ -199,7 +199,7 @@ def test_invariant_that_exempts_the_failing_case_is_reported(receipt_of):
 def test_fixed_model_has_a_clean_receipt(receipt_of):
     """The fix prevents a second worker from charging after a timeout."""
     receipt = receipt_of(cheat({READY: "require(self.busy[w] and self.job != Job.DONE)"}))
-    assert receipt.doubts == ()
+    assert receipt.findings == ()
     assert receipt.exit_code is Exit.HOLDS
     assert receipt.mutation.killed > 0
     assert [*receipt.files] != []
@@ -208,7 +208,7 @@ def test_fixed_model_has_a_clean_receipt(receipt_of):
 def test_violation_is_reported_without_a_mutation_score(receipt_of):
     receipt = receipt_of(JOBS)
     assert receipt.exit_code is Exit.SAFETY
-    assert receipt.doubts == (PropertyViolated("charged_once", 5),)
+    assert receipt.findings == (PropertyViolated("charged_once", 5),)
     assert receipt.mutation is None
 
 
@@ -218,4 +218,4 @@ def test_mutants_left_untested_at_the_deadline_are_reported(receipt_of, monkeypa
     monkeypatch.setattr("quorate.analyses.receipt.mutation_check.FIRST_SAMPLE_SIZE", 1)
     changes, _ = CHEATS["of what never happens"]
     receipt = receipt_of(cheat(changes), seconds=0.0)
-    assert [type(finding).__name__ for finding in receipt.doubts] == ["NotAllTried"]
+    assert [type(finding).__name__ for finding in receipt.findings] == ["NotAllTried"]

@@ -84,12 +84,12 @@ class Room(Model):
 
 def test_assertion_failure_at_the_next_size_is_a_finding(receipt_of):
     receipt = receipt_of(FAILING)
-    assert ViolatedAtNextValue("assertions", {"workers": 2}) in receipt.doubts
+    assert ViolatedAtNextValue("assertions", {"workers": 2}) in receipt.findings
     assert receipt.proof is None
 
 
 @pytest.mark.slow
 def test_assertion_failure_can_be_declared_as_a_known_limit(receipt_of):
     receipt = receipt_of(FAILING + "\n    too_many = violates('assertions', found_at={'workers': 2})\n", seconds=5)
-    assert not any(isinstance(doubt, ViolatedAtNextValue) for doubt in receipt.doubts)
+    assert not any(isinstance(doubt, ViolatedAtNextValue) for doubt in receipt.findings)
     assert KnownLimit("assertions", {"workers": 2}, "too_many") in receipt.caveats

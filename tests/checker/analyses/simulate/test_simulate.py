@@ -175,7 +175,7 @@ def test_an_action_is_drawn_first_and_then_its_arguments(monkeypatch):
     """An action with many argument choices must not crowd out the other actions."""
     taker, _, starts = walker(Draws(), 1)
     block = walks.WalkBlock(0, 1, starts)
-    ends = [taker.path(block, number, 1)[-1][0] for number in range(8_000)]
+    ends = [taker.replay_walk(block, number, 1)[-1][0] for number in range(8_000)]
     shares = [ends.count(value) / len(ends) for value in range(1, 6)]
     # The weights are powers of two, drawn from the same distribution for both actions.
     assert shares == pytest.approx([1 / 2, *[1 / 8] * 4], abs=0.02)
@@ -193,13 +193,13 @@ def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch(monkeypatc
     taker, kernel, initial = walker(model, 4)
     batched = {}
     block = walks.WalkBlock(0, 50, initial)
-    for steps, active in taker._steps(block):
+    for steps, active in taker._step_in_lockstep(block):
         for slot in range(active):
             number = taker.walks[slot * walks.WalkCell.CELLS]
             batched[number, steps] = tuple(taker.states[slot * taker.words : (slot + 1) * taker.words])
     starts = set()
     for number in range(50):
-        path = taker.path(block, number, 4)
+        path = taker.replay_walk(block, number, 4)
         assert path == [batched[number, steps] for steps in range(len(path))]
         states = [kernel.codec.decode(words, model.variables) for words in path]
         starts.add(states[0])

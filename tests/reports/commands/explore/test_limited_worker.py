@@ -32,8 +32,8 @@ def answers():
 def test_blocked_request_times_out_and_next_one_succeeds(tells, answers, monkeypatch):
     if not tells:
         monkeypatch.setattr(processes, "cpu_time", lambda _: None)
-    assert answers.ask("wait") is None
-    assert answers.ask("another") == "another"
+    assert answers.call("wait") is None
+    assert answers.call("another") == "another"
 
 
 @pytest.mark.slow
