@@ -35,8 +35,8 @@ class AntiEntropy(Model):
         RING = "ring"
 
     nodes = Param(3, minimum=1, maximum=16, doc="nodes, each with an update that the others do not have")
-    mode = Param(Mode.PUSH_PULL, doc="which way updates travel in a conversation")
-    topology = Param(Topology.COMPLETE, doc="who calls whom")
+    mode = Param(Mode.PUSH_PULL, doc="direction of updates in an exchange")
+    topology = Param(Topology.COMPLETE, doc="topology of the calls")
 
     N = Node(nodes, symmetric=False)
     has = Map(N, Set(N), init=set(), durable=True)
@@ -96,7 +96,7 @@ class QuietRounds(AntiEntropy):
     separates two from the third.
     """
 
-    partitions = Param(1, minimum=0, maximum=3, doc="how often the nodes are parted in two halves at most")
+    partitions = Param(1, minimum=0, maximum=3, doc="maximum number of partitions into two halves")
 
     parted = Bool(init=False)
     splits = Int(0, partitions, init=0)

@@ -23,7 +23,7 @@ class ByzantineGenerals(Model):
     idea = "Byzantine generals"
 
     generals = Param(4, minimum=3, maximum=8, doc="generals, the first of them the commander")
-    traitors = Param(1, minimum=0, maximum=4, doc="how many of them are traitors at most")
+    traitors = Param(1, minimum=0, maximum=4, doc="maximum number of traitors")
 
     class Order(Enum):
         """An order of the commander."""
@@ -123,7 +123,7 @@ class TwoTraitors(ByzantineGenerals):
     """
 
     generals = Param(5, minimum=3, maximum=8, doc="generals, the first of them the commander")
-    traitors = Param(2, minimum=0, maximum=4, doc="how many of them are traitors at most")
+    traitors = Param(2, minimum=0, maximum=4, doc="maximum number of traitors")
 
     expected = violates(
         interactive_consistency, found_at={"generals": 4, "traitors": 2}, hidden_at={"generals": 5, "traitors": 1}

@@ -31,10 +31,10 @@ class Consistency(Model):
         EVENTUAL = "eventual"
         WEAK = "weak"
 
-    mode = Param(Mode.STRONG, doc="how the replicas work together")
+    mode = Param(Mode.STRONG, doc="consistency level of the replicas")
     replicas = Param(3, minimum=1, maximum=5, doc="replicas of the value")
     writes = Param(2, minimum=1, maximum=4, doc="writes, by any clients")
-    partitions = Param(1, minimum=0, maximum=3, doc="how often the network is cut in two")
+    partitions = Param(1, minimum=0, maximum=3, doc="maximum number of partitions")
 
     Replica = Node(replicas)
     Value = Int(0, writes)

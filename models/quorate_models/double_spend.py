@@ -15,11 +15,11 @@ class DoubleSpend(Model):
     the tie. Catching up from far behind is so unlikely that the point where he gives up hardly matters.
     """
 
-    idea = "Chance and time"
+    idea = "Probabilistic models"
 
     percent = Param(10, minimum=1, maximum=50, doc="the attacker's share of all computing power")
     confirmations = Param(6, minimum=1, maximum=100, doc="blocks that the merchant waits for")
-    hopeless = Param(40, minimum=1, maximum=1000, doc="how many blocks behind the attacker gives up")
+    hopeless = Param(40, minimum=1, maximum=1000, doc="deficit, in blocks, at which the attacker gives up")
 
     confirmed = Int(0, confirmations, init=0)
     # The public chain's lead, in blocks

@@ -13,10 +13,10 @@ class Dubbo(Model):
     long as the provider keeps its address.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
-    moves = Param(1, minimum=0, maximum=3, doc="how often the provider moves to another address")
-    outages = Param(1, minimum=0, maximum=3, doc="how often the registry goes down")
+    moves = Param(1, minimum=0, maximum=3, doc="maximum number of address changes of the provider")
+    outages = Param(1, minimum=0, maximum=3, doc="maximum number of registry outages")
 
     Address = Int(0, moves)
 

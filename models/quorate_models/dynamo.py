@@ -146,7 +146,7 @@ class SloppyQuorum(Dynamo):
     quorums intersect.
     """
 
-    stand_ins = Param(1, minimum=0, maximum=8, doc="replicas that others may stand in for at a time")
+    stand_ins = Param(1, minimum=0, maximum=8, doc="maximum number of replicas that are substituted at once")
 
     # The version that a stand-in holds for each replica, or 0
     hinted = Map(Dynamo.Replica, Dynamo.Version, init=0)

@@ -31,13 +31,13 @@ class ElectionTimeouts(Model):
     range makes splits rarer but waits longer. `quorate chance` computes the expected time without a leader.
     """
 
-    idea = "Chance and time"
+    idea = "Probabilistic models"
 
     servers = Param(3, minimum=3, maximum=5, doc="servers in the cluster, of which the leader has crashed")
     broadcast = Param(1, minimum=1, maximum=20, doc="ticks until a request for votes is answered")
     least = Param(3, minimum=1, maximum=40, doc="the shortest timeout, in ticks")
-    spread = Param(3, minimum=0, maximum=40, doc="how much longer a timeout may be")
-    ahead = Bound(8, minimum=1, maximum=60, doc="terms that one server may be ahead of another")
+    spread = Param(3, minimum=0, maximum=40, doc="maximum random extension of a timeout, in ticks")
+    ahead = Bound(8, minimum=1, maximum=60, doc="maximum difference between two servers' terms")
 
     S = Node(servers - 1, symmetric=False)
     Wait = Int(least, least + spread)

@@ -38,7 +38,7 @@ class EtcdRaft(Elections):
 
     servers = Param(3, minimum=1, maximum=16, doc="servers")
     members = Param(3, minimum=1, maximum=16, doc="voters at the start")
-    max_log = Bound(2, minimum=1, doc="entries in a log at most")
+    max_log = Bound(2, minimum=1, doc="maximum log length")
 
     Index = Int(0, max_log)
     Voters = Set(Elections.Server)

@@ -19,12 +19,12 @@ class Eureka(Model):
     partitioned from the instances.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
     peers = Param(2, minimum=1, maximum=5, doc="peers, equal servers of the registry")
     instances = Param(3, minimum=1, maximum=6, doc="instances of the service, listed from the start")
     deaths = Param(1, minimum=0, maximum=6, doc="instances that may die")
-    partitions = Param(1, minimum=0, maximum=3, doc="how often some peers are cut off from the instances")
+    partitions = Param(1, minimum=0, maximum=3, doc="maximum number of partitions between peers and instances")
     crashes = Param(1, minimum=0, maximum=5, doc="peers that may crash")
 
     Peer = Node(peers)

@@ -32,8 +32,8 @@ class Gossip(Model):
         PUSH_PULL = "push-pull"
 
     nodes = Param(3, minimum=1, maximum=64, doc="nodes, each with an entry of its own")
-    mode = Param(Mode.PUSH_PULL, doc="which way entries travel in a conversation")
-    max_version = Bound(2, minimum=0, doc="how often an entry is updated at most")
+    mode = Param(Mode.PUSH_PULL, doc="direction of entries in an exchange")
+    max_version = Bound(2, minimum=0, doc="maximum number of updates of an entry")
 
     N = Node(nodes)
     Version = Int(0, max_version)

@@ -16,7 +16,7 @@ class GossipRounds(Model):
     them in sequence. `quorate chance` computes the rounds and messages needed to inform every node.
     """
 
-    idea = "Chance and time"
+    idea = "Probabilistic models"
 
     class Mode(Enum):
         """The direction in which the update travels between caller and callee (section 1.3)."""
@@ -25,8 +25,8 @@ class GossipRounds(Model):
         PULL = "pull"
         PUSH_PULL = "push-pull"
 
-    nodes = Param(6, minimum=2, maximum=10, doc="nodes, one of which has the news")
-    mode = Param(Mode.PUSH, doc="which way the news travels in a call")
+    nodes = Param(6, minimum=2, maximum=10, doc="nodes, one of which has the update")
+    mode = Param(Mode.PUSH, doc="direction of the update in a call")
 
     N = Node(nodes, symmetric=False)
     # The number of nodes that have called in this round

@@ -15,12 +15,14 @@ class Heartbeats(Model):
     depose the leader, but never yields two leaders in one term: voting prevents that, whatever the message delays.
     """
 
-    idea = "Chance and time"
+    idea = "Probabilistic models"
 
-    followers = Param(2, minimum=1, maximum=4, doc="servers beside the leader")
+    followers = Param(2, minimum=1, maximum=4, doc="number of followers")
     beat = Param(2, minimum=1, maximum=20, doc="ticks between two heartbeats")
     broadcast = Param(1, minimum=0, maximum=20, doc="ticks that a heartbeat takes at most")
-    timeout = Param(4, minimum=1, maximum=40, doc="ticks without a heartbeat after which a follower stands")
+    timeout = Param(
+        4, minimum=1, maximum=40, doc="ticks without a heartbeat after which a follower becomes a candidate"
+    )
 
     F = Node(followers)
 

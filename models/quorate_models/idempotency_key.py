@@ -17,7 +17,7 @@ class IdempotencyKey(Model):
 
     idea = "Databases"
 
-    payments = Param(1, minimum=1, maximum=9, doc="payments that customers mean to make")
+    payments = Param(1, minimum=1, maximum=9, doc="payments that customers intend to make")
     requests = Param(2, minimum=1, maximum=9, doc="requests that are answered at the same time")
 
     Request = Node(requests)

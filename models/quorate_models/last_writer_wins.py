@@ -33,9 +33,9 @@ class LastWriterWins(Model):
         SHARED = "shared"
 
     replicas = Param(3, minimum=1, maximum=8, doc="replicas of the register")
-    writes = Param(1, minimum=1, maximum=8, doc="writes of a replica, at most")
-    times = Param(2, minimum=1, maximum=64, doc="times that a clock may show")
-    clocks = Param(Clocks.OWN, doc="whether each replica reads a clock of its own, or all one that no two see alike")
+    writes = Param(1, minimum=1, maximum=8, doc="maximum number of writes per replica")
+    times = Param(2, minimum=1, maximum=64, doc="number of distinct clock readings")
+    clocks = Param(Clocks.OWN, doc="a local clock per replica, or one shared clock with unique readings")
 
     Replica = Node(replicas, symmetric=False)
     Time = Int(1, times)

@@ -19,7 +19,7 @@ class Lease(Model):
 
     jobs = Param(1, minimum=1, maximum=9, doc="jobs to be done")
     workers = Param(2, minimum=1, maximum=9, doc="workers")
-    leases = Param(3, minimum=1, maximum=9, doc="how often a job can be taken")
+    leases = Param(3, minimum=1, maximum=9, doc="maximum number of leases of a job")
 
     Worker = Node(workers)
     Job = Node(jobs)

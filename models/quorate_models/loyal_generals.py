@@ -16,7 +16,7 @@ class LoyalGenerals(Model):
     others and wins.
     """
 
-    idea = "Generals without a traitor"
+    idea = "Agreement without Byzantine faults"
 
     generals = Param(3, minimum=1, maximum=5, doc="generals, all loyal")
 

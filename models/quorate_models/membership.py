@@ -41,7 +41,7 @@ class Membership(Model):
         DOWN = "down"
 
     nodes = Param(3, minimum=2, maximum=8, doc="nodes that may be members")
-    starts = Param(2, minimum=1, maximum=4, doc="how often a node may start")
+    starts = Param(2, minimum=1, maximum=4, doc="maximum number of starts of a node")
 
     N = Node(nodes)
     Entry = Record(incarnation=Int(1, starts), left=Bool())

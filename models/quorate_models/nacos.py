@@ -16,7 +16,7 @@ class Nacos(Consistency):
     This is `consistency` with two modes: `cp` gives up availability, and `ap` gives up fresh reads.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
     class Mode(Enum):
         """The storage mode: `cp` for persistent instances, `ap` for ephemeral ones."""

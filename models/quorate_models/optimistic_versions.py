@@ -17,7 +17,7 @@ class OptimisticVersions(Model):
     idea = "Databases"
 
     editors = Param(2, minimum=1, maximum=9, doc="people who edit the page")
-    edits = Param(3, minimum=1, maximum=9, doc="how often it is saved at most")
+    edits = Param(3, minimum=1, maximum=9, doc="maximum number of saved edits")
 
     Editor = Node(editors)
     pages = table(Record(version=Int(0, edits)), count=1)

@@ -20,7 +20,7 @@ class Outbox(Model):
 
     orders = Param(2, minimum=1, maximum=9, doc="orders that customers place")
     processes = Param(2, minimum=1, maximum=9, doc="processes of the shop")
-    lost_commits = Param(1, minimum=0, maximum=9, doc="how often the connection breaks during a COMMIT")
+    lost_commits = Param(1, minimum=0, maximum=9, doc="maximum number of connection failures during a COMMIT")
 
     Process = Node(processes)
     Order = Node(orders)

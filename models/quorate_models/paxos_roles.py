@@ -43,7 +43,7 @@ class PaxosRoles(Model):
     proposers = Param(2, minimum=1, maximum=16, doc="proposers, each with a value of its own")
     acceptors = Param(3, minimum=1, maximum=64, doc="acceptors; any majority of them is a quorum")
     learners = Param(2, minimum=1, maximum=64, doc="learners; the first is the distinguished one")
-    attempts = Param(1, minimum=1, maximum=16, doc="proposals that each proposer may begin")
+    attempts = Param(1, minimum=1, maximum=16, doc="maximum number of proposals per proposer")
 
     majority = acceptors // 2 + 1
     top = proposers * attempts

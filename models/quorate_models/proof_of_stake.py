@@ -15,7 +15,7 @@ class ProofOfStake(Model):
     but then at least a third of the validators can be slashed.
     """
 
-    idea = "Chains of blocks"
+    idea = "Blockchains"
 
     validators = Param(4, minimum=1, maximum=7, doc="validators")
     liars = Param(2, minimum=0, maximum=7, doc="validators that would vote for both branches")

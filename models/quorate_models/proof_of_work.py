@@ -19,7 +19,7 @@ class ProofOfWork(Model):
     one only makes the attack more expensive.
     """
 
-    idea = "Chains of blocks"
+    idea = "Blockchains"
 
     confirmations = Param(6, minimum=1, maximum=24, doc="blocks that the merchant waits for, with the payment's own")
     attack = Param(6, minimum=0, maximum=24, doc="blocks that the attacker can mine")

@@ -32,7 +32,7 @@ class RaftLiveness(Model):
     idea = "Raft"
 
     servers = Param(3, minimum=1, maximum=16, doc="servers in the cluster")
-    spread = Param(1, minimum=1, maximum=8, doc="how many terms a server may be ahead of the slowest")
+    spread = Param(1, minimum=1, maximum=8, doc="maximum difference between two servers' terms")
 
     majority = servers // 2 + 1
 

@@ -78,8 +78,8 @@ class RaftTla(Model):
     servers = Param(3, minimum=1, maximum=64, doc="servers in the cluster")
     values = Param(1, minimum=1, maximum=64, doc="different client requests")
     max_term = Bound(2, minimum=1, doc="the highest term; all begin in term 1")
-    max_log = Bound(1, minimum=0, doc="entries in a log at most")
-    max_messages = Bound(1, minimum=1, doc="messages on their way at once, each different; 1 means no reordering")
+    max_log = Bound(1, minimum=0, doc="maximum log length")
+    max_messages = Bound(1, minimum=1, doc="distinct messages in flight at once; 1 means no reordering")
 
     majority = servers // 2 + 1
 

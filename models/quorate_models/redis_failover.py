@@ -51,7 +51,7 @@ class RedisFailover(Model):
 
     primaries = Param(3, minimum=1, maximum=16, doc="primaries that serve slots; the first of them may fail")
     replicas = Param(2, minimum=0, maximum=16, doc="replicas of the first primary")
-    failures = Param(1, minimum=0, maximum=8, doc="how often a node of its shard is cut off from all others")
+    failures = Param(1, minimum=0, maximum=8, doc="maximum number of times that a node of the shard is isolated")
     max_epoch = Param(2, minimum=1, maximum=8, doc="no election starts beyond this epoch")
 
     majority = primaries // 2 + 1
@@ -194,7 +194,7 @@ class ForgetfulVoter(RedisFailover):
     failed primary does not vote, so any two majorities share at least two voters.
     """
 
-    restarts = Param(2, minimum=0, maximum=4, doc="how often a voting primary restarts")
+    restarts = Param(2, minimum=0, maximum=4, doc="maximum number of restarts of voting primaries")
     restarted = Int(0, restarts, init=0)
 
     expected = violates(one_winner_per_epoch, found_at={"restarts": 2, "max_epoch": 1}, hidden_at={"restarts": 1})

@@ -32,9 +32,9 @@ class RedisFailureDetector(Model):
 
     primaries = Param(3, minimum=1, maximum=8, doc="primaries, the watched one included: their majority decides")
     replicas = Param(0, minimum=0, maximum=8, doc="other nodes, which watch too, but do not count")
-    validity = Param(2, minimum=1, maximum=8, doc="for how many NODE_TIMEOUTs a report is valid")
+    validity = Param(2, minimum=1, maximum=8, doc="validity of a failure report, in NODE_TIMEOUTs")
     crashes = Param(1, minimum=0, maximum=1, doc="whether the watched node may crash")
-    partitions = Param(1, minimum=0, maximum=8, doc="how often the network is parted")
+    partitions = Param(1, minimum=0, maximum=8, doc="maximum number of partitions")
     fail_messages = Param(True, doc="whether FAIL messages arrive; without them each node must find out by gossip")
 
     majority = primaries // 2 + 1

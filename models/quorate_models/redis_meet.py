@@ -21,9 +21,9 @@ class RedisMeet(Model):
     idea = "Redis Cluster"
 
     nodes = Param(3, minimum=1, maximum=8, doc="nodes, none of which knows another")
-    meets = Param(2, minimum=0, maximum=16, doc="how often an administrator sends CLUSTER MEET")
-    losses = Param(1, minimum=0, maximum=8, doc="how often the link fails while a node meets another")
-    strays = Param(1, minimum=0, maximum=8, doc="how often a node pings a stranger at an old address")
+    meets = Param(2, minimum=0, maximum=16, doc="maximum number of CLUSTER MEET commands")
+    losses = Param(1, minimum=0, maximum=8, doc="maximum number of link failures during a handshake")
+    strays = Param(1, minimum=0, maximum=8, doc="maximum number of pings to an unknown node at a stale address")
 
     class Link(Enum):
         """The state of one node's link to another."""

@@ -96,7 +96,7 @@ class RestartsEmpty(RedisReplication):
     section "Safety of replication when master has persistence turned off").
     """
 
-    restarts = Param(1, minimum=0, maximum=4, doc="how often a primary restarts with nothing")
+    restarts = Param(1, minimum=0, maximum=4, doc="maximum number of restarts of a primary with an empty data set")
     restarted = Int(0, restarts, init=0)
 
     expected = violates(acknowledged_write_kept, found_at={"restarts": 1, "max_epoch": 1}, hidden_at={"restarts": 0})

@@ -27,7 +27,7 @@ class RedisTakeover(RedisFailover):
     idea = "Redis Cluster"
 
     elections = Param(1, minimum=0, maximum=8, doc="no election starts beyond this epoch")
-    takeovers = Param(1, minimum=0, maximum=4, doc="how often an administrator orders a takeover")
+    takeovers = Param(1, minimum=0, maximum=4, doc="maximum number of manual takeovers")
     max_epoch = Param(3, minimum=1, maximum=16, doc="the greatest epoch; a takeover may need two more than elections")
 
     ordered = Int(0, takeovers, init=0)

@@ -29,7 +29,7 @@ class ReplicaRepair(Model):
         HINT = "hint"
         BACKGROUND = "background"
 
-    way = Param(Way.HINT, doc="who repairs a replica that has missed the write")
+    way = Param(Way.HINT, doc="mechanism that repairs a replica that missed the write")
     replicas = Param(3, minimum=2, maximum=5, doc="replicas of the key")
 
     Replica = Node(replicas)
@@ -88,7 +88,7 @@ class NobodyReads(ReplicaRepair):
 class LosesHints(ReplicaRepair):
     """The store relies on hinted handoff, but hints are lost in a crash or expire during a long outage."""
 
-    losses = Param(1, minimum=0, maximum=3, doc="how often a replica loses its hints")
+    losses = Param(1, minimum=0, maximum=3, doc="maximum number of times that a replica loses its hints")
     losses_left = Int(0, losses, init=losses)
 
     expected = violates(everybody_has_it, found_at={"way": "hint", "losses": 1}, hidden_at={"way": "background"})

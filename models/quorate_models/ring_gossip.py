@@ -43,9 +43,9 @@ class RingGossip(Model):
         ANY = "any"
 
     nodes = Param(5, minimum=2, maximum=8, doc="nodes, each with an update that the others do not have")
-    mode = Param(Mode.PUSH_PULL, doc="which way updates travel in a conversation")
-    order = Param(Order.ANY, doc="in which order the nodes call in a round")
-    fewer = Param(0, minimum=0, maximum=1, doc="conversations less than the bound allows")
+    mode = Param(Mode.PUSH_PULL, doc="direction of updates in an exchange")
+    order = Param(Order.ANY, doc="order in which the nodes call in a round")
+    fewer = Param(0, minimum=0, maximum=1, doc="number of exchanges removed from the bound")
 
     N = Node(nodes, symmetric=False)
 

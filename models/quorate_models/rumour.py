@@ -61,11 +61,11 @@ class RumourMongering(Model):
         INFECTIVE = "infective"
         REMOVED = "removed"
 
-    nodes = Param(4, minimum=2, maximum=16, doc="nodes, one of which has the news")
-    k = Param(2, minimum=1, maximum=8, doc="contacts that count before a counting node loses interest")
-    direction = Param(Direction.PUSH, doc="who rings up whom")
-    stopping = Param(Stopping.COUNTER, doc="how a node loses interest")
-    contacts = Param(Contacts.FEEDBACK, doc="which contacts count")
+    nodes = Param(4, minimum=2, maximum=16, doc="nodes, one of which has the update")
+    k = Param(2, minimum=1, maximum=8, doc="counted contacts after which a node stops spreading the rumor")
+    direction = Param(Direction.PUSH, doc="push, pull or push-pull")
+    stopping = Param(Stopping.COUNTER, doc="rule by which a node stops spreading the rumor")
+    contacts = Param(Contacts.FEEDBACK, doc="contacts that count toward stopping")
 
     N = Node(nodes)
 

@@ -15,9 +15,9 @@ class SignedGossip(Model):
     Every honest node eventually receives the update, because honest nodes also gossip with each other.
     """
 
-    idea = "Gossip with a liar"
+    idea = "Byzantine gossip"
 
-    nodes = Param(4, minimum=2, maximum=8, doc="nodes, one of which lies")
+    nodes = Param(4, minimum=2, maximum=8, doc="nodes, one of which is Byzantine")
 
     N = Node(nodes)
     # 0: nothing yet, 1: the update, 2: a forged one, which looks newer

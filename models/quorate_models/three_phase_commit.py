@@ -153,7 +153,7 @@ class Partitioned(ThreePhaseCommit):
     (Skeen & Stonebraker, "A Formal Model of Crash Recovery in a Distributed System", 1983).
     """
 
-    partitions = Param(1, minimum=0, maximum=2, doc="how often the network is parted")
+    partitions = Param(1, minimum=0, maximum=2, doc="maximum number of partitions")
 
     splits = Int(0, partitions, init=0)
     # The resource managers that are partitioned from the coordinator and the rest

@@ -22,7 +22,7 @@ class TwoGenerals(Model):
     With 4 messengers each general receives 0 to 2, so there are 2 ** 3 * 2 ** 3 = 64 rules, with 6 states each.
     """
 
-    idea = "Generals without a traitor"
+    idea = "Agreement without Byzantine faults"
 
     messengers = Param(4, minimum=1, maximum=8, doc="messengers, each of whom answers the one before")
 

@@ -32,7 +32,7 @@ class VersionVectors(Model):
     idea = "Gossip and replication"
 
     replicas = Param(3, minimum=1, maximum=4, doc="replicas of the value")
-    writes = Param(2, minimum=1, maximum=4, doc="writes of a replica, at most")
+    writes = Param(2, minimum=1, maximum=4, doc="maximum number of writes per replica")
 
     most = replicas + 1
 

@@ -188,7 +188,7 @@ class EpochBeforeHistory(Zab):
     one for the transaction, one for the crash, and one for the election.
     """
 
-    crashes = Param(1, minimum=0, maximum=4, doc="how often a server crashes")
+    crashes = Param(1, minimum=0, maximum=4, doc="maximum number of crashes")
 
     crashed = Int(0, crashes, init=0)
     # The history that a follower has received but not yet written to disk

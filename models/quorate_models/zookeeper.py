@@ -25,7 +25,7 @@ class ZooKeeper(Model):
     server stays down.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
     servers = Param(3, minimum=1, maximum=5, doc="servers")
     writes = Param(2, minimum=1, maximum=4, doc="writes, by any clients")

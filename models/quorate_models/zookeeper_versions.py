@@ -15,7 +15,7 @@ class ZooKeeperVersions(Model):
     stale value fail, so the client retries and no increment is lost.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
     clients = Param(2, minimum=1, maximum=4, doc="clients, each of which adds 1")
 

@@ -18,7 +18,7 @@ class ZooKeeperWatches(Model):
     returns a newer one before the notification arrives. This requires a FIFO connection.
     """
 
-    idea = "Registries"
+    idea = "Service registries"
 
     class Order(Enum):
         """The delivery order of messages on the connection."""
@@ -26,7 +26,7 @@ class ZooKeeperWatches(Model):
         ANY = "any"
         FIFO = "fifo"
 
-    changes = Param(2, minimum=1, maximum=4, doc="how often the value changes")
+    changes = Param(2, minimum=1, maximum=4, doc="maximum number of changes of the value")
     order = Param(Order.FIFO, doc="whether messages arrive in the order in which they were sent")
 
     # The server, then the client

@@ -36,9 +36,9 @@ class Membership(Replication):
     idea = "Raft"
 
     servers = Param(3, minimum=1, maximum=8, doc="servers that may be members")
-    members = Param(2, minimum=1, maximum=8, doc="how many of them are members at first")
-    changes = Param(2, minimum=0, maximum=8, doc="how many changes are begun at most")
-    max_log = Bound(3, minimum=0, doc="entries in a log at most")
+    members = Param(2, minimum=1, maximum=8, doc="initial number of members")
+    changes = Param(2, minimum=0, maximum=8, doc="maximum number of membership changes")
+    max_log = Bound(3, minimum=0, doc="maximum log length")
 
     Entry = Record(term=Elections.Term, members=Set(Elections.Server))
     AppendEntries = Message(

@@ -52,7 +52,7 @@ class Raft(StateMachines):
 
     idea = "Raft"
 
-    in_flight = Param(2, minimum=0, maximum=8, doc="AppendEntries calls on their way at once; 0: calls take no time")
+    in_flight = Param(2, minimum=0, maximum=8, doc="AppendEntries calls in flight at once; with 0 a call is atomic")
     order = Param(Order.ANY, doc="whether calls on a link arrive in the order in which they were sent (fifo)")
 
     network = Network(Replication.AppendEntries, order=order, duplicates=False, loss=True, capacity=in_flight)

@@ -26,7 +26,7 @@ class PreVote(Model):
     idea = "Raft"
 
     servers = Param(5, minimum=1, maximum=7, doc="servers in the cluster")
-    spread = Param(2, minimum=1, maximum=8, doc="how many terms a server may be ahead of the slowest")
+    spread = Param(2, minimum=1, maximum=8, doc="maximum difference between two servers' terms")
 
     majority = servers // 2 + 1
 

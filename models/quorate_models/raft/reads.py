@@ -44,8 +44,8 @@ class Reads(StateMachines):
 
     idea = "Raft"
 
-    partitions = Param(1, minimum=0, maximum=4, doc="how often the network is parted at most")
-    reads = Param(1, minimum=0, maximum=4, doc="how many reads are answered at most")
+    partitions = Param(1, minimum=0, maximum=4, doc="maximum number of partitions")
+    reads = Param(1, minimum=0, maximum=4, doc="maximum number of answered reads")
 
     # The servers that are partitioned from the others
     away = Set(StateMachines.Server, init=set())

@@ -15,7 +15,7 @@ class Replication(Elections):
     """
 
     values = Param(1, minimum=1, maximum=16, doc="different client requests")
-    max_log = Bound(1, minimum=0, doc="entries in a log at most")
+    max_log = Bound(1, minimum=0, doc="maximum log length")
 
     Value = Node(values)
     # Log indices start at 1, as in the paper; 0 precedes the first entry
