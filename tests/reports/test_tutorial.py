@@ -28,6 +28,9 @@ PAGES = [
     "how-to/test-threaded-code.md",
     "how-to/random-simulation.md",
     "how-to/coding-agents.md",
+    "how-to/prove-invariants.md",
+    "how-to/bounded-model-checking.md",
+    "how-to/mutation-testing.md",
     # tests/checker/language/database/ covers the same anomaly at every isolation level.
     pytest.param("how-to/model-transactions.md", marks=pytest.mark.full),
 ]
