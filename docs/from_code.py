@@ -3,31 +3,65 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 import inspect
 import re
 import textwrap
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import in_browser
-from sphinx.application import Sphinx
 
 import quorate
+from quorate.analyses.diff.results import Difference
 from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
-from quorate.data.results import CheckResult, ProofResult
-from quorate.data.trace import Step, Trace
+from quorate.analyses.repair.results import MendResult
+from quorate.analyses.show.results import StateGraph
+from quorate.codegen.packing.layout import LayoutReport
+from quorate.data import results, trace, verdict
+from quorate.execution.explain_property import Reason
+from quorate.execution.explain_step import Attempt
+from quorate.execution.rerun_outcome import Rerun
 from quorate_reports.cli.command_table import COMMAND_GROUPS, COMMANDS
 from quorate_reports.cli.help import write_command_help
 from quorate_reports.text.console import TextPage
 
-FUNCTIONS = {
-    "Check": ("check", "with_faults"),
-    "Understand": ("why", "explain_property", "rerun", "state_graph", "compare", "layout_report"),
-    "Prove": ("prove", "bounded_check", "find_lemmas"),
-    "Chance": ("how_likely",),
-    "Test code": ("Adapter", "covers", "stateful", "schedules", "judged", "step", "during", "pause", "Machine"),
+if TYPE_CHECKING:
+    from types import ModuleType
+
+    from sphinx.application import Sphinx
+
+
+def _exports(names: str) -> list[Any]:
+    return [getattr(quorate, name) for name in names.split()]
+
+
+def _dataclasses(module: ModuleType) -> list[Any]:
+    """Return the dataclasses that a module defines, in source order."""
+    return [cls for cls in vars(module).values() if dataclasses.is_dataclass(cls) and cls.__module__ == module.__name__]
+
+
+SECTIONS = {
+    "Model checking": _exports("check simulate bounded_check with_faults how_likely"),
+    "Proofs": _exports("prove find_lemmas"),
+    "Debugging and repair": _exports("why explain_property rerun state_graph compare mend layout_report title"),
+    "Testing code": _exports("Adapter covers stateful judged schedules step during pause Machine NotAsTheModel"),
+    "Databases": _exports(
+        "Postgres MySQL MariaDB SQLite table transaction autocommit F "
+        "DatabaseError IntegrityError OperationalError DoesNotExist"
+    ),
+    "Exceptions": _exports("QuorateError LoadError ParameterError UsageError NothingCheckedError InternalError"),
+    "Results of checks and proofs": [*_dataclasses(results), quorate.LemmaSearch],
+    "Verdicts": _dataclasses(verdict),
+    "Traces": _dataclasses(trace),
+    "Other results": [
+        *(ChanceResult, Answer, Estimate),
+        *(Attempt, Reason, Rerun, StateGraph, Difference, MendResult, LayoutReport),
+    ],
 }
-RESULTS = (CheckResult, ProofResult, Trace, Step, ChanceResult, Answer, Estimate)
+"""The functions and classes of the Python reference, by heading."""
+INTERNAL_METHODS = {"Machine.crash_and_restart", "Machine.restarts", "Machine.when_it_crashes"}
+"""Methods with public names that only the simulator calls."""
 
 
 def commands() -> str:
@@ -41,39 +75,64 @@ def commands() -> str:
 
 
 def python() -> str:
-    """Return the reference for the public functions and their result types."""
+    """Return the reference for the public functions and classes, and for their result types."""
     parts = []
-    for title, names in FUNCTIONS.items():
-        parts += [f"\n## {title}\n", *(_described(getattr(quorate, name), name) for name in names)]
-    parts.append("\n## Results\n")
-    for kind in RESULTS:
-        bodies = {name: getattr(one, "fget", one) for name, one in vars(kind).items() if name[0] != "_"}
-        methods = {name: one for name, one in bodies.items() if inspect.isfunction(one)}
-        parts += [_described(kind, kind.__name__), *(_described(one, name, "####") for name, one in methods.items())]
+    for title, members in SECTIONS.items():
+        parts.append(f"\n## {title}\n")
+        parts += [_class_entry(member) if inspect.isclass(member) else _function_entry(member) for member in members]
     return "".join(parts)
 
 
-def _described(what: Any, name: str, level: str = "###") -> str:
-    """Return the signature and docstring of a function or class."""
-    source = textwrap.dedent(inspect.getsource(what))
+def _entry(heading: str, declaration: str, documented: Any) -> str:
+    return f"\n{heading}\n\n```python\n{declaration}\n```\n\n{inspect.getdoc(documented) or ''}\n"
+
+
+def _function_entry(function: Any) -> str:
+    return _entry(f"### {function.__name__}", _signature(function), function)
+
+
+def _class_entry(cls: Any) -> str:
+    """Return a class's fields, constructor and docstring, followed by its public methods and properties."""
+    bases = ", ".join(base.__name__ for base in cls.__bases__ if issubclass(base, Exception))
+    lines = [f"{name}: {annotation}" for name, annotation in _fields(cls).items() if not name.startswith("_")]
+    if inspect.isfunction(cls.__init__) and not dataclasses.is_dataclass(cls):
+        lines.append(_signature(cls.__init__))
+    header = f"class {cls.__name__}({bases})" if bases else f"class {cls.__name__}"
+    parts = [_entry(f"### {cls.__name__}", "\n".join([header, *(textwrap.indent(x, "    ") for x in lines)]), cls)]
+    for name, member in vars(cls).items():
+        function, qualified = getattr(member, "fget", member), f"{cls.__name__}.{name}"
+        if inspect.isfunction(function) and not name.startswith("_") and qualified not in INTERNAL_METHODS:
+            decorator = "@property\n" if isinstance(member, property) else ""
+            parts.append(_entry(f"#### {qualified}", decorator + _signature(function), function))
+    return "".join(parts)
+
+
+def _fields(cls: Any) -> dict[str, Any]:
+    """Map the fields of a class to their annotations, including those that a dataclass inherits."""
+    if dataclasses.is_dataclass(cls):
+        return {field.name: field.type for field in dataclasses.fields(cls)}
+    return inspect.get_annotations(cls)
+
+
+def _signature(function: Any) -> str:
+    """Return a function's `def` statement as written in the source, without its body."""
+    source = textwrap.dedent(inspect.getsource(function))
     [node] = ast.parse(source).body
-    assert isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef)
+    assert isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
     lines = source.splitlines()[node.lineno - 1 : node.body[0].lineno - 1]
-    if isinstance(node, ast.ClassDef):
-        lines += [f"    {ast.unparse(one)}" for one in node.body if isinstance(one, ast.AnnAssign)]
-    declared = "\n".join(lines).removesuffix(":")
-    return f"\n{level} {name}\n\n```python\n{declared}\n```\n\n{inspect.getdoc(what)}\n"
+    return "\n".join(re.sub(r"\s*# .*", "", line) for line in lines).rstrip().removesuffix(":")
 
 
 SUMMARY = (
-    "Quorate checks designs with more than one moving part. A model is a small Python class; `quorate check` tries "
-    "every order of events, and shows the shortest way to break a promise. Begin with the page on coding agents."
+    "Quorate is a model checker for distributed protocols written in Python. A model is a small class; "
+    "`quorate check` explores every reachable state, and prints a shortest counterexample if a property is violated. "
+    "Start with the page on coding agents."
 )
 PLAYGROUND = Path(__file__).parents[1] / "build" / "playground"
 PAGES = {"reference/commands": commands, "reference/python": python}
 
 
-def _complete(app: Sphinx, name: str, text: list[str]) -> None:
+def _extend_page(app: Sphinx, name: str, text: list[str]) -> None:
     if name in PAGES:
         text[0] += PAGES[name]()
     # `make site` copies the playground into the site if it has been built.
@@ -81,7 +140,7 @@ def _complete(app: Sphinx, name: str, text: list[str]) -> None:
         text[0] = in_browser.PAGES[name](text[0])
 
 
-def _for_agents(app: Sphinx, error: Exception | None) -> None:
+def _write_llms_txt(app: Sphinx, error: Exception | None) -> None:
     """Write llms.txt, an index of the pages in the site's navigation for language models."""
     if error is not None:
         return
@@ -96,6 +155,6 @@ def _for_agents(app: Sphinx, error: Exception | None) -> None:
 
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension with Sphinx."""
-    app.connect("source-read", _complete)
-    app.connect("build-finished", _for_agents)
+    app.connect("source-read", _extend_page)
+    app.connect("build-finished", _write_llms_txt)
     return {"parallel_read_safe": True}

@@ -1,29 +1,47 @@
-"""The Python reference page lists every public name, argument and result field."""
+"""The generated Python reference lists every public name, argument and result field."""
 
 import dataclasses
 import inspect
+import re
 
+import from_code
 import pytest
 
 import quorate
+from quorate.data import results, trace, verdict
 
-RESULTS = ("CheckResult", "ProofResult", "PropertyResult", "Proof", "States", "Seconds", "ActionCoverage")
+RESULTS = [
+    *(results.CheckResult, results.ProofResult, results.PropertyResult, results.CannotFail, results.FoundLemma),
+    *(results.States, results.Seconds, results.ActionCoverage, verdict.Proof, verdict.Violated),
+    *(trace.Trace, trace.Step, trace.StepData, quorate.LemmaSearch),
+]
 # The rest of `__all__` belongs to the language reference.
-ENGINES = {name for name in dir(quorate) if not name.startswith("_") and name not in quorate.__all__} | {"check"}
+PUBLIC = {name for name in dir(quorate) if not name.startswith("_") and name not in quorate.__all__}
+PUBLIC |= {"check", "with_faults"}
 
 
 @pytest.fixture(scope="module")
-def page(repository):
-    return (repository / "docs" / "reference" / "python.md").read_text()
+def entries():
+    """The text of the reference under each function's or class's heading."""
+    return dict(re.findall(r"^### (\w+)\n(.*?)(?=^###? |\Z)", from_code.python(), re.DOTALL | re.MULTILINE))
 
 
-@pytest.mark.parametrize("name", sorted(ENGINES - {"FoundLemma", "LemmaSearch"}))
-def test_public_name_and_its_arguments_are_documented(page, name):
+@pytest.mark.parametrize("name", sorted(PUBLIC))
+def test_public_name_and_its_arguments_are_documented(entries, name):
     value = getattr(quorate, name)
-    assert f"`{name}`" in page
+    assert inspect.getdoc(value) in entries[name]
     if not isinstance(value, type):
-        (row,) = [line for line in page.splitlines() if line.startswith(f"| `{name}` |")]
-        assert [argument for argument in inspect.signature(value).parameters if f"`{argument}`" not in row] == []
+        declaration = entries[name].split("```")[1]
+        assert {*inspect.signature(value).parameters} <= {*re.findall(r"(\w+):", declaration)}
+
+
+def test_return_types_are_documented(entries):
+    functions = filter(inspect.isfunction, (getattr(quorate, name) for name in PUBLIC))
+    returned = {name for function in functions for name in re.findall(r"[A-Z]\w+", function.__annotations__["return"])}
+    foreign = {"Any", "Callable", "Iterator", "None", "RuleBasedStateMachine"}
+    # The docstrings of the functions that return these describe all that a caller needs.
+    opaque = {"CompletedPause", "Model", "MonitoredRun", "Scenario"}
+    assert returned - foreign - opaque - {*entries} == set()
 
 
 def test_dir_lists_public_names_and_no_modules():
@@ -32,9 +50,9 @@ def test_dir_lists_public_names_and_no_modules():
     assert not any(inspect.ismodule(getattr(quorate, name)) for name in names)
 
 
-@pytest.mark.parametrize("name", RESULTS)
-def test_result_fields_are_documented(page, name):
-    from quorate.data import results
-
-    fields = [field.name for field in dataclasses.fields(getattr(results, name))]
-    assert any(all(f"`{field}`" in line for field in fields) for line in page.splitlines())
+@pytest.mark.parametrize("cls", RESULTS, ids=lambda cls: cls.__name__)
+def test_result_fields_are_documented(entries, cls):
+    entry = entries[cls.__name__]
+    assert [field.name for field in dataclasses.fields(cls) if f"\n    {field.name}: " not in entry] == []
+    properties = [name for name, member in vars(cls).items() if isinstance(member, property) and name[0] != "_"]
+    assert [name for name in properties if f"#### {cls.__name__}.{name}\n" not in entry] == []

@@ -22,10 +22,8 @@ PAGES = [
     "how-to/automatic-repair.md",
     "how-to/debug-vacuous-checks.md",
     "how-to/probabilistic-checking.md",
-    # These two pages run a service 300 times.
-    pytest.param("how-to/simulation-testing.md", marks=pytest.mark.full),
-    pytest.param("how-to/test-a-job-queue.md", marks=pytest.mark.full),
-    "how-to/test-threaded-code.md",
+    "how-to/conformance-testing.md",
+    "how-to/simulation-testing.md",
     "how-to/random-simulation.md",
     "how-to/coding-agents.md",
     "how-to/prove-invariants.md",
