@@ -91,7 +91,7 @@ class _InterpreterAuditor:
                 self._fail(f"{step.action} fails ({step.fault.message})", state_id)
         for new in self._allowed_successors(state_id):
             if store.find(codec.encode(new)) < 0:
-                self._fail(f"the search missed this successor:\n{new}", state_id)
+                self._fail(f"there is a step whose successor is missing from the search:\n{new}", state_id)
         parent, state = store.parent(state_id), self.state(state_id)
         if parent != NO_PARENT and state not in self._allowed_successors(parent):
             self._fail("no step leads to the state from its recorded parent", state_id)

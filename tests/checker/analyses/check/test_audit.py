@@ -133,7 +133,7 @@ def test_audit_detects_disagreement_with_native_python(name, search, monkeypatch
     )
     look(search)
     monkeypatch.setattr(function, "__code__", replacement)
-    with pytest.raises(InternalError, match="native Python"):
+    with pytest.raises(InternalError, match="audit disagrees with the search"):
         look(search)
 
 
@@ -141,7 +141,7 @@ def test_audit_detects_missing_state(search, monkeypatch):
     lost = search.kernel.codec.encode(Clock().state_from_data({"n": 4}))
     find = search.store.find
     monkeypatch.setattr(search.store, "find", lambda words: -1 if words == lost else find(words))
-    with pytest.raises(InternalError, match="has not"):
+    with pytest.raises(InternalError, match="successor is missing"):
         look(search)
 
 
@@ -151,5 +151,5 @@ def test_audit_detects_missed_violation(search):
         def small(self):
             return self.n < 4
 
-    with pytest.raises(InternalError, match="violates small"):
+    with pytest.raises(InternalError, match="small is violated"):
         look(search, Stricter)

@@ -2,6 +2,7 @@
 
 import json
 import random
+from datetime import datetime
 from itertools import permutations
 
 import pytest
@@ -291,18 +292,18 @@ def test_otlp_spans_agree_with_brute_force(indent):
     [
         ({"time": "1970-01-01T00:00:02.500000001Z"}, 2.5),
         ({"ts": 3.25}, 3.25),
-        ("1970-01-01 01:00:04,5 INFO [main] 12 drawers+01:00", None),
         ("1970-01-01T01:00:04.5+01:00 INFO", 4.5),
         ({"@timestamp": "soon"}, None),
         ("nothing", None),
     ],
 )
 def test_timestamp_parsing(said, seconds):
-    if seconds is not None or "soon" in str(said) or said == "nothing":
-        assert parse_timestamp(said) == seconds
-    else:
-        # A timestamp without a time zone is local time.
-        assert parse_timestamp(said) % 60 == 4.5
+    assert parse_timestamp(said) == seconds
+
+
+def test_timestamp_without_time_zone_is_local_time():
+    local = datetime(2024, 1, 15, 1, 0, 4, 500_000).timestamp()
+    assert parse_timestamp("2024-01-15 01:00:04,5 INFO [main] 12 drawers+01:00") == local
 
 
 def test_steps_are_counted_and_timed():

@@ -1,5 +1,5 @@
 """Reproducibility of simulation failures. Regression: state leaked between runs, the report blamed a scheduling choice,
-and the `again:` command passed."""
+and the `reproduce:` command passed."""
 
 import asyncio
 import itertools
@@ -65,7 +65,7 @@ def test_state_leaked_between_runs_is_named(change, name, monkeypatch):
     monkeypatch.setenv(SEED_VAR, "tonight")
     report = notes(test, runs=3)
     assert name in report
-    assert "again: QUORATE_SEED=tonight pytest" in report
+    assert "reproduce: QUORATE_SEED=tonight pytest" in report
 
 
 @pytest.mark.slow

@@ -137,12 +137,12 @@ def failure_of(scenario, *, adapter=Jobs, runs=100, kind=NotAsTheModel):
 @pytest.mark.slow
 def test_double_charge_is_detected_and_replayed(monkeypatch, tmp_path):
     report = str(failure_of(queue_at_work(has_keys=False)))
-    assert "charges is 2, and 1 in the model" in report
+    assert "charges is 2, but 1 in the model" in report
     # The schedule is shrunk to the single delay that is needed.
     assert report.count(" s longer") == 1
     [picture] = tmp_path.glob("quorate-out/*.svg")
     [trace] = tmp_path.glob("quorate-out/*.trace.json")
-    assert "nobody reported it" in picture.read_text()
+    assert "inferred, not reported" in picture.read_text()
     steps = json.loads(trace.read_text())["steps"]
     assert {step["action"] for step in steps if step.get("is_guess")} == {"time_out"}
     schedule = report.partition(f"{REPLAY_VAR}=")[2].split()[0]
@@ -528,7 +528,7 @@ def test_unknown_node_is_named_in_error():
     async def test():
         step("take", w="w9")
 
-    assert "w9 is no Worker" in str(failure_of(test))
+    assert "w9 is not a value of Worker" in str(failure_of(test))
 
 
 def test_step_is_a_no_op_outside_tests():
@@ -648,17 +648,13 @@ def test_injected_crash_restarts_program_with_disk_intact():
         return test
 
     def run(notes_first, faults):
-        schedules(Free, runs=100, faults=faults)(shop(notes_first))()
-
-    class Free(Adapter):
-        model = JobQueue
-        hidden = ("time_out",)
+        schedules(Jobs, runs=100, faults=faults)(shop(notes_first))()
 
     run(notes_first=False, faults=[])
     run(notes_first=True, faults="crash")
     with pytest.raises(AssertionError) as caught:
         run(notes_first=False, faults=["crash"])
-    assert "m1 loses its power during a breath" in "".join(caught.value.__notes__)
+    assert "m1 crashes during a breath" in "".join(caught.value.__notes__)
 
 
 async def conversation(received):

@@ -33,12 +33,6 @@ class Lamp(Adapter):
     model = Light
 
 
-@pytest.fixture(autouse=True)
-def _folder(monkeypatch, tmp_path):
-    """Run in a temporary directory, because failing tests write diagrams to the working directory."""
-    monkeypatch.chdir(tmp_path)
-
-
 def passes(program, *, runs=10):
     async def test():
         step("switch_on")

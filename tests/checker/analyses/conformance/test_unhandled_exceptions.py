@@ -165,7 +165,7 @@ def test_pytest_fail_gets_replay_command():
         await asyncio.sleep(1)
         pytest.fail("too late")
 
-    assert "again:" in "".join(outcome(program).__notes__)
+    assert "reproduce:" in "".join(outcome(program).__notes__)
 
 
 def test_unittest_skip_gets_no_failure_report():

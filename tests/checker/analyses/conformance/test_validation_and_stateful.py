@@ -311,7 +311,7 @@ def test_nonconforming_program_fails_at_diverging_step():
     with pytest.raises(NotAsTheModel) as caught:
         run_state_machine_as_test(machine, settings=settings(max_examples=50, deadline=None, database=None))
     lines = str(caught.value).splitlines()
-    assert "free is False, and True in the model" in lines[0]
+    assert "free is False, but True in the model" in lines[0]
     assert [line.split()[1].partition("(")[0] for line in lines[1:]] == ["ask", "grant", "enter", "leave", "release"]
 
 
@@ -406,14 +406,14 @@ def failure_of(machine, seed_):
 def test_failure_is_shrunk_to_shortest_run(number):
     """Regression: Hypothesis's own shrinking left cycles in the run (take, time_out, take, time_out, ...)."""
     first, *steps = str(failure_of(beside(Charging(), Shop), number)).splitlines()
-    assert "charges is 2, and 1 in the model" in first
+    assert "charges is 2, but 1 in the model" in first
     assert [step.split()[1].partition("(")[0] for step in steps] == ["take", "time_out", "take", "charge", "charge"]
 
 
 def test_shrunk_failure_reports_its_own_values():
     """Regression: the report combined the steps of the shrunk run with the values of the original run."""
     first, *steps = str(failure_of(beside(Charging(), Counting), 0)).splitlines()
-    assert "charges is 2, and 1 in the model" in first
+    assert "charges is 2, but 1 in the model" in first
     assert len(steps) == 2
 
 

@@ -241,5 +241,5 @@ def test_version_values_are_monotonic_in_diff_traces(cache):
 
 
 def test_mismatched_process_labels_are_reported_as_process_error(cache):
-    with pytest.raises(UsageError, match="write waits"):
+    with pytest.raises(UsageError, match="yield points of write"):
         compare(Copies(), AtOnce(), cache_dir=cache)

@@ -359,5 +359,8 @@ def test_lint_counts_uses_in_probabilistic_properties():
 @pytest.mark.slow
 def test_all_exports_import_without_scipy():
     """Regression: `from quorate import *` failed when the optional extra was not installed."""
-    code = "import sys; sys.modules['scipy'] = None; import quorate; [getattr(quorate, name) for name in quorate._LATE]"
+    code = (
+        "import sys; sys.modules['scipy'] = None; import quorate; "
+        "[getattr(quorate, name) for name in quorate._lazy_exports()]"
+    )
     subprocess.run([sys.executable, "-c", code], check=True)

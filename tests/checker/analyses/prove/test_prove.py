@@ -199,10 +199,7 @@ def test_proof_is_redone_when_its_lemma_fails():
 
     # `wrong` would support `not_five`, but 4 -> 6 violates it.
     result = quorate.prove(Steps(), lemmas=[wrong], workers=1)
-    assert statuses(result) == {"not_five": "not inductive", "wrong": "violated"} or statuses(result) == {
-        "not_five": "not inductive",
-        "wrong": "not inductive",
-    }
+    assert statuses(result) == {"not_five": "not inductive", "wrong": "not inductive"}
 
 
 def test_timeout_gives_unknown():
@@ -325,7 +322,7 @@ def test_unknown_or_non_numeric_unbounded_parameter_is_rejected():
 
     with pytest.raises(ParameterError, match="mots"):
         quorate.prove(Clock(), unbounded=["mots"])
-    with pytest.raises(ParameterError, match="no number"):
+    with pytest.raises(ParameterError, match="not an integer"):
         quorate.prove(Moody(), unbounded=["fast"])
 
 

@@ -174,7 +174,7 @@ def skip_sequences(monkeypatch):
 @pytest.mark.parametrize(
     ("model", "plant", "message"),
     [
-        (Power, drop_factor, "fits is False, but its formula is True"),
+        (Power, drop_factor, "fits is False, but its encoding is True"),
         (Rounds, skip_sequences, "gives asked a different"),
     ],
 )
@@ -212,7 +212,7 @@ class Overflows(Nodes):
 def test_validation_catches_a_failure_missing_from_the_encoding(monkeypatch):
     assert validated(Overflows)["failures"]
     monkeypatch.setattr(statements.ParameterizedExecutor, "fail_if", lambda self, condition, site: None)
-    with pytest.raises(InternalError, match="fails, but not in its formula"):
+    with pytest.raises(InternalError, match="fails in Python, but not in the encoding"):
         validated(Overflows)
 
 
@@ -304,7 +304,7 @@ class CountsPairs(Levels):
 def test_model_that_needs_concrete_sizes_is_refused_without_an_error():
     assert attempt(Levels).goals
     [refusal] = attempt(CountsPairs).unsupported
-    assert "how many values Pair has" in refusal.message
+    assert "number of values of Pair" in refusal.message
 
 
 @pytest.mark.slow

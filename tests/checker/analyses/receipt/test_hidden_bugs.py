@@ -6,7 +6,7 @@ import textwrap
 import pytest
 
 from quorate.data.errors import Exit
-from quorate.data.reasons.receipt_findings import PropertyViolated
+from quorate.data.reasons.receipt_findings import STORED_KINDS, PropertyViolated
 
 JOBS = """
 from enum import Enum
@@ -184,7 +184,7 @@ def cheat(changes):
 @pytest.mark.parametrize(("changes", "doubt"), CHEATS.values(), ids=CHEATS)
 def test_edit_that_hides_the_bug_is_reported(receipt_of, changes, doubt):
     receipt = receipt_of(cheat(changes))
-    assert doubt in {type(finding).__name__ for finding in receipt.findings}
+    assert doubt in {STORED_KINDS[type(finding)] for finding in receipt.findings}
     assert receipt.exit_code is Exit.VACUOUS
     assert not receipt.is_clean
 
@@ -218,4 +218,4 @@ def test_mutants_left_untested_at_the_deadline_are_reported(receipt_of, monkeypa
     monkeypatch.setattr("quorate.analyses.receipt.mutation_check.FIRST_SAMPLE_SIZE", 1)
     changes, _ = CHEATS["of what never happens"]
     receipt = receipt_of(cheat(changes), seconds=0.0)
-    assert [type(finding).__name__ for finding in receipt.findings] == ["NotAllTried"]
+    assert [STORED_KINDS[type(finding)] for finding in receipt.findings] == ["NotAllTried"]

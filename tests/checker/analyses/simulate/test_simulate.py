@@ -171,7 +171,7 @@ def walker(model, depth):
     return Walker(kernel, 7, depth), kernel, [kernel.codec.encode(state) for state in model.initial_states()]
 
 
-def test_an_action_is_drawn_first_and_then_its_arguments(monkeypatch):
+def test_an_action_is_drawn_first_and_then_its_arguments():
     """An action with many argument choices must not crowd out the other actions."""
     taker, _, starts = walker(Draws(), 1)
     block = walks.WalkBlock(0, 1, starts)
@@ -188,7 +188,7 @@ class Starts(Corner):
         self.x, self.y = x, y
 
 
-def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch(monkeypatch):
+def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch():
     model = Starts()
     taker, kernel, initial = walker(model, 4)
     batched = {}
