@@ -145,10 +145,7 @@ def _write_llms_txt(app: Sphinx, error: Exception | None) -> None:
     if error is not None:
         return
     lines = [f"# {app.config.project}\n", f"> {SUMMARY}\n", "## Pages\n"]
-    menu = (Path(__file__).parent / "index.md").read_text(encoding="utf-8")
-    for name in re.findall(
-        r"^[a-zA-Z/-]+$", "".join(re.findall(r"```{toctree}\n(.*?)```", menu, re.DOTALL)), re.MULTILINE
-    ):
+    for name in app.env.collect_relations():
         lines.append(f"- [{app.env.titles[name].astext()}]({app.builder.get_target_uri(name)})")
     (Path(app.outdir) / "llms.txt").write_text("\n".join([*lines, ""]), encoding="utf-8")
 

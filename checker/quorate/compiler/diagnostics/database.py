@@ -65,7 +65,7 @@ class Shop(Model):
     Entry(
         "Q704",
         "unsupported query",
-        "Tables support a [subset](language.md) of Django's QuerySet methods.",
+        "Tables support a [subset](language/databases.md) of Django's QuerySet methods.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
