@@ -75,7 +75,8 @@ def test_every_command_loads_latin1_model_with_shadowed_modules(shop, words):
     assert result.returncode in (Exit.HOLDS, Exit.INCONCLUSIVE if words[0] == "simulate" else 0), result
     assert "Traceback" not in result.stderr
     if words[0] == "mutate":
-        assert "größer" in result.stdout or "unknown" not in result.stdout
+        assert "mutation score" in result.stdout
+        assert "unknown" not in result.stdout
 
 
 NAMED = """\

@@ -5,6 +5,7 @@ import gzip
 import http.server
 import re
 import threading
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -21,12 +22,6 @@ MISTAKEN = JOBS.replace("self.charges += 1", "self.charge += 1")
 SITE = Path(__file__).parents[2] / "build" / "playground"
 WIRE = 8_000_000
 """The maximum number of bytes downloaded before the first result."""
-
-
-@pytest.fixture(autouse=True)
-def folder(tmp_path, monkeypatch):
-    """Use a temporary working directory, because the playground writes the model there."""
-    monkeypatch.chdir(tmp_path)
 
 
 def ask(what, model, *more):
@@ -69,7 +64,7 @@ def test_prove_output_matches_cli(quorate):
     # Normalize padding too, because a three-digit time widens its column.
     timing = re.compile(r" +(\d+ ms|[\d.]+ s)?")
     assert timing.sub(" ", cli).startswith(timing.sub(" ", text))
-    assert (answer["drawing"] != "") == ("breaks it" in text)
+    assert (answer["drawing"] != "") == ("Counterexample to induction" in text)
 
 
 def test_explorer_links_to_counterexample():
@@ -107,16 +102,22 @@ class Files(http.server.SimpleHTTPRequestHandler):
         pass
 
 
+@contextmanager
+def serving(handler):
+    """Run a local HTTP server and yield its URL."""
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}/"
+        server.shutdown()
+
+
 @pytest.fixture
 def address():
     """The URL of a local server for the built playground."""
     if not SITE.exists():
         pytest.skip("there is no page: make playground")
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Files, directory=SITE))
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_port}/"
-    server.shutdown()
-    server.server_close()
+    with serving(functools.partial(Files, directory=SITE)) as url:
+        yield url
 
 
 @pytest.mark.full
@@ -150,12 +151,12 @@ def test_user_explores_proves_and_shares_in_browser(visit, address):
     editor.press("Tab")
     expect(editor).to_have_value("class A:\n        ")
     editor.fill(REPAIRED)
-    page.get_by_role("button", name="Walk").click()
+    page.get_by_role("button", name="Explore").click()
     frame = page.frame_locator("iframe")
     frame.get_by_role("link", name="take(w2)").click(timeout=240_000)
     expect(frame.get_by_role("heading", name="After 1 step")).to_be_visible()
-    frame.get_by_text("All variables").click()
-    frame.get_by_label("Evaluate here").fill("m.charges + 1")
+    frame.get_by_text("Variables, expressions and properties").click()
+    frame.get_by_label("Expression", exact=True).fill("m.charges + 1")
     frame.get_by_role("button", name="Evaluate").click()
     expect(frame.locator("#answer")).to_have_text("1")
     page.get_by_role("button", name="Back to the model").click()
@@ -166,20 +167,38 @@ def test_user_explores_proves_and_shares_in_browser(visit, address):
     expect(visit(page.url).get_by_label("The model, in Python")).to_have_value(REPAIRED)
 
 
+@pytest.fixture
+def other_origin():
+    """The URL of a second local server, which allows any origin, and the list of the paths requested from it."""
+    requested = []
+
+    class Recorder(Files):
+        def do_GET(self):
+            requested.append(self.path)
+            self.send_response(204)
+            self.send_header("Access-Control-Allow-Origin", "*")
+            self.end_headers()
+
+    with serving(Recorder) as url:
+        yield url, requested
+
+
 @pytest.mark.full
-def test_model_cannot_make_external_requests(chromium, address):
+def test_model_cannot_make_external_requests(chromium, address, other_origin):
     """A shared model is untrusted Python code and could leak what the user types later."""
+    url, requested = other_origin
     page = chromium.new_page()
     page.goto(address)
     page.get_by_label("The model, in Python").fill(
         "from js import XMLHttpRequest\n"
         "asked = XMLHttpRequest.new()\n"
-        "asked.open('GET', 'https://example.com/', False)\n"
+        f"asked.open('GET', '{url}', False)\n"
         "asked.send()\n"
     )
     page.get_by_role("button", name="Check").click()
     expect(page.locator("#lines")).to_contain_text("NetworkError", timeout=240_000)
     page.close()
+    assert requested == []
 
 
 def test_initial_download_is_within_size_budget():

@@ -127,9 +127,9 @@ def test_passing_assertion_returns_result():
         (lambda: check(Counter(most=3)).assert_holds(complete=True), "within"),
         (lambda: check(Counter).assert_violates("positive"), "properties="),
         (lambda: check(Counter, keep_going=True).assert_violates("positive"), "positive does not fail"),
-        (lambda: check(Counter).assert_violates("smal"), "smal was not checked, but small and positive"),
+        (lambda: check(Counter).assert_violates("smal"), r"smal was not checked \(checked: small and positive\)"),
         (lambda: check(Counter).assert_violates("small", steps=4), "after 5 steps, not after 4"),
-        (lambda: check(Counter, properties=[]).assert_violates("small"), "small was not checked, but nothing"),
+        (lambda: check(Counter, properties=[]).assert_violates("small"), r"small was not checked \(checked: nothing\)"),
         (lambda: prove(Counter).assert_proved(), "small"),
     ],
 )

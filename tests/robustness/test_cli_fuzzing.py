@@ -8,8 +8,6 @@ import pytest
 from quorate.data.errors import Exit
 
 SECONDS = 60
-# Seeds that once caused a failure and are always run.
-KNOWN: list[int] = []
 
 
 class HangError(Exception):
@@ -55,7 +53,7 @@ def try_one(number, trace, folder, monkeypatch, quorate, *, graph=False):
 
 @pytest.mark.slow_after_first
 @pytest.mark.usefixtures("patience")
-@pytest.mark.parametrize("number", [*range(60), *KNOWN])
+@pytest.mark.parametrize("number", range(60))
 def test_fuzzed_input_exits_cleanly(number, trace, tmp_path, monkeypatch, quorate):
     try_one(number, trace, tmp_path, monkeypatch, quorate)
 

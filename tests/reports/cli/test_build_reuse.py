@@ -75,7 +75,9 @@ def counted(monkeypatch):
 
     # A model with symbolic parameters counts as a separate instance.
     noted(
-        BodyLowerer, "settle", lambda it, code, _: (repr(it.model), it.model._resolver.is_concrete, code.__qualname__)
+        BodyLowerer,
+        "lower_to_fixpoint",
+        lambda it, code, _: (repr(it.model), it.model._resolver.is_concrete, code.__qualname__),
     )
     noted(Exploration, "run", lambda it: (repr(it.model), "searched"))
     yield lambda: Counter(tuple(json.loads(line)) for line in Path("calls").read_text().splitlines())

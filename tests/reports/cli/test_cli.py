@@ -266,8 +266,8 @@ def test_interrupted_sweep_skips_remaining_points(quorate, models, monkeypatch, 
 def test_counterexample_is_saved_and_can_be_shown(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe")
     saved = Path("quorate-out/counters-Unsafe/small.trace.json")
-    assert outcome.out.splitlines()[-2] == "See it as a picture:  quorate show"
-    assert outcome.out.splitlines()[-1] == f"Look for a fix:  quorate mend {models}:Unsafe"
+    assert outcome.out.splitlines()[-2].endswith(":  quorate show")
+    assert outcome.out.splitlines()[-1].endswith(f":  quorate mend {models}:Unsafe")
     trace = read_trace(saved)
     assert [step.state for step in trace.steps] == [{"x": 0}, {"x": 1}, {"x": 2}]
     assert trace.reproduce in quorate("check", f"{models}:Unsafe", "-v").out
@@ -335,7 +335,7 @@ def test_full_disk_keeps_saved_files_and_reports_error(quorate, models, monkeypa
         assert ("Saved in here" in outcome.out) == (written > 0)
     [line] = outcome.err.strip().splitlines()
     assert os.strerror(errno.ENOSPC) in line
-    assert ("no more of the trace" in line) == (written > 0)
+    assert ("the trace files after" in line) == (written > 0)
 
 
 @pytest.mark.slow

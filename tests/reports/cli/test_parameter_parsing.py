@@ -77,7 +77,7 @@ def test_out_of_range_integer_is_reported_as_too_large_or_small(digits, form, si
 def test_non_integer_value_is_reported_with_allowed_range(text):
     with pytest.raises(ParameterError) as caught:
         parse_parameters(Small, [f"n={text}"])
-    assert "not a whole number" in caught.value.message
+    assert "not an integer" in caught.value.message
     assert "0..5" in caught.value.hint
 
 

@@ -74,7 +74,7 @@ def test_file_left_open_by_model_is_flushed(start, models):
 def test_command_runs_under_cprofile(tmp_path):
     profile = tmp_path / "profile"
     subprocess.run([sys.executable, "-m", "cProfile", "-o", profile, "-m", "quorate", "--version"], check=True)
-    assert "guarded" in pstats.Stats(str(profile)).get_stats_profile().func_profiles
+    assert "run_reporting_errors" in pstats.Stats(str(profile)).get_stats_profile().func_profiles
 
 
 @pytest.mark.slow

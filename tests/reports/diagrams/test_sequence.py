@@ -305,7 +305,7 @@ STATEMENTS = [
     rf"Note over n\d+(,n\d+)?: {TEXT}",
     rf"(n\d+|outside)(->>|-->>|-x|--\))(n\d+|outside): {TEXT}",
     r"rect rgba\([\d, .]+\)",
-    "loop for ever",
+    "loop forever",
     "end",
 ]
 
@@ -319,7 +319,7 @@ def check_mermaid(lines):
         assert found, line
         if found.groupdict().get("lane"):
             declared.add(found["lane"])
-        assert {*re.findall(r"\b(?:n\d+|outside)\b", line.partition(":")[0])} - {"outside"} <= declared or found
+        assert {*re.findall(r"\b(?:n\d+|outside)\b", line.partition(":")[0])} - {"outside"} <= declared, line
         depth += line.strip().startswith(("rect", "loop")) - (line.strip() == "end")
         assert depth >= 0
     assert depth == 0

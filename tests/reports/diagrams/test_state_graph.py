@@ -17,7 +17,13 @@ from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph import graphviz
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.json import graph_to_data, graph_to_graphml
-from quorate_reports.diagrams.state_graph.labels import MAX_EDGE_LABELS, MAX_LINE_CHARS, MAX_NODE_LINES, build_drawing
+from quorate_reports.diagrams.state_graph.labels import (
+    LEGEND,
+    MAX_EDGE_LABELS,
+    MAX_LINE_CHARS,
+    MAX_NODE_LINES,
+    build_drawing,
+)
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
 from quorate_reports.text.console import TextPage
 
@@ -199,7 +205,8 @@ def test_legend_lists_only_styles_in_use(odd, quorate, lights):
     assert set(build_drawing(odd).legend_styles) == {"trace", "loop", "bad", "fault", "open"}
     dot = quorate("show", lights, "--format", "dot").out
     assert "a step that fails" in dot
-    assert "on the way" not in dot
+    assert LEGEND["loop"] not in dot
+    assert LEGEND["trace"] not in dot
 
 
 @pytest.mark.slow

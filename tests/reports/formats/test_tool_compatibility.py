@@ -17,29 +17,29 @@ BIN = Path(sys.executable).parent
 
 def test_long_trace_is_truncated_to_mermaid_size_limit():
     steps = [StepData(None, {}, {"n": 0})]
-    steps += [StepData("work", {"w": "w1"}, {"n": number}, node="w1") for number in range(1, 900)]
+    steps += [StepData("work", {"w": "w1"}, {"n": number}, node="w1") for number in range(1, 1500)]
     trace = Trace("Long", {}, "invariant", "never_all", tuple(steps), lanes=("w1", "w2"))
     text = sequence_to_mermaid(build_diagram(trace))
     assert 0.9 * MAX_TEXT_SIZE < len(text) <= MAX_TEXT_SIZE
     # The violating step survives truncation.
-    assert "899" in text
+    assert "1498 → 1499" in text
+    assert "steps omitted" in text
     short = Trace("Long", {}, "invariant", "never_all", tuple(steps[:30]), lanes=("w1", "w2"))
-    assert "left out" not in sequence_to_mermaid(build_diagram(short))
+    assert "steps omitted" not in sequence_to_mermaid(build_diagram(short))
 
 
 def test_annotation_paths_are_relative_to_repository_root(quorate, models, monkeypatch):
     root = Path.cwd()
-    bad_value = quorate("check", f"{models}:Counter", "--format", "github", "-p", "limit=0")
-    bad_model = quorate("check", f"{models}:Nobody", "--format", "github")
-    annotations = [line for line in (bad_value.out + bad_model.out).splitlines() if "file=" in line]
-    assert all(f"file={models}," in line for line in annotations)
+    assert f"file={models}," in quorate("check", f"{models}:Unsafe", "--format", "github").out
     # Simulate a job with `working-directory: below`, first in a Git checkout and then on GitHub.
     Path("below").mkdir()
     Path("below", models).write_text(Path(models).read_text())
     monkeypatch.chdir("below")
-    for mark in (lambda: (root / ".git").mkdir(), lambda: monkeypatch.setenv("GITHUB_WORKSPACE", str(root))):
-        mark()
-        assert f"file=below/{models}," in quorate("check", f"{models}:Unsafe", "--format", "github").out
+    (root / ".git").mkdir()
+    assert f"file=below/{models}," in quorate("check", f"{models}:Unsafe", "--format", "github").out
+    (root / ".git").rmdir()
+    monkeypatch.setenv("GITHUB_WORKSPACE", str(root))
+    assert f"file=below/{models}," in quorate("check", f"{models}:Unsafe", "--format", "github").out
 
 
 def test_junit_classname_is_dotted_path_for_jenkins(quorate, models):

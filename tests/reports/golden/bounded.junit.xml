@@ -11,10 +11,10 @@
       <property name="reproduce" value="quorate check raft -p servers=3" />
     </properties>
     <testcase name="consistent" classname="TwoPhaseCommit(resource_managers=9)" time="1.605">
-      <system-out>holds within bounds: no violation in 10,340,352 distinct states; 1,235 steps lead outside the bounds and were not explored</system-out>
+      <system-out>holds within bounds: no violation in 10,340,352 distinct states; bounds pruned 1,235 steps</system-out>
     </testcase>
     <testcase name="decided" classname="TwoPhaseCommit(resource_managers=9)" time="1.605">
-      <system-out>holds within bounds: no violation in 10,340,352 distinct states; 1,235 steps lead outside the bounds and were not explored</system-out>
+      <system-out>holds within bounds: no violation in 10,340,352 distinct states; bounds pruned 1,235 steps</system-out>
     </testcase>
   </testsuite>
 </testsuites>

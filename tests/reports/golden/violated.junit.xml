@@ -18,6 +18,7 @@
 &#10007; election_safety fails after 3 steps
   with servers=3, max_term=2, mode=strict, prevote=False
 
+Counterexample
       start         role = {s1, s2, s3: FOLLOWER}, term = {s1, s2, s3: 0}, votes = {s1, s2, s3: {}}, network = {},
                     log = {s1: [], s2: [(term=1, value=v1)], s3: []}, leader = None
    1  time_out(s1)  role[s1] = CANDIDATE, term[s1] = 1, votes[s1] += s1,

@@ -59,7 +59,7 @@ MARKS = {
     "if self.x == 1:": "not reached",
     "require(self.x >= 0)": "never false",
     "return all(n == n for n in self.marked)": "empty",
-    "return all(self.x > 0 for n in self.N if self.x > 0)": "ranges",
+    "return all(self.x > 0 for n in self.N if self.x > 0)": "nonempty",
 }
 
 

@@ -81,7 +81,7 @@ def test_report_length_is_bounded(violated, variables, steps):
     assert text.startswith("✗ election_safety fails after")
     last = [line for line in text.splitlines() if line.strip().startswith(f"{len(trace) - 1}  ")]
     assert len(last) == 1
-    assert ("steps more: quorate show --as list" in text) == (steps > 100)
+    assert ("steps omitted; see quorate show --as list" in text) == (steps > 100)
 
 
 @pytest.mark.parametrize("width", [40, 60, 80, 120, 200])
