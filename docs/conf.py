@@ -14,3 +14,4 @@ myst_heading_anchors = 3
 # Contributor documentation is read in the repository, not on the site.
 exclude_patterns = ["architecture.md", "decisions"]
 html_copy_source = False
+html_search_scorer = str(Path(__file__).with_name("search_scorer.js"))
