@@ -156,7 +156,7 @@ def test_newcomer_diagnostics_match_golden_files(quorate, golden, tmp_path, path
 def test_only_read_reports_errors_on_stdout(quorate, mistaken):
     outcome = quorate("check", mistaken, "--only-read")
     assert outcome.code == Exit.LOAD
-    assert outcome.out.rstrip().endswith("mistakes in election.py")
+    assert outcome.out.rstrip().endswith("errors in election.py")
     assert outcome.err == ""
 
 
@@ -183,7 +183,7 @@ def test_warnings_do_not_fail_check(quorate, unused):
 def test_shipped_models_and_variants_lint_cleanly(quorate, name):
     outcome = quorate("check", name, "--only-read")
     assert outcome.code == Exit.HOLDS
-    assert outcome.out.startswith("no mistakes")
+    assert outcome.out.startswith("no errors")
 
 
 def test_only_read_accepts_multi_model_file_and_rejects_missing_one(quorate, models):

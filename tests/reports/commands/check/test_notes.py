@@ -47,7 +47,7 @@ def variants(models):
 
 
 def notes(outcome):
-    return [line.strip() for line in outcome.out.splitlines() if "on purpose" in line or "is said to" in line]
+    return [line.strip() for line in outcome.out.splitlines() if "deliberate bug" in line or "is expected to" in line]
 
 
 @pytest.mark.slow
@@ -55,23 +55,23 @@ def notes(outcome):
 def test_passing_variant_notes_failing_parameters(quorate, variants, switch):
     outcome = quorate("check", f"{variants}:Tight", "-p", "limit=3", *switch)
     assert outcome.code == Exit.HOLDS
-    assert notes(outcome) == ["Tight is broken on purpose: it violates tight at limit=4"]
+    assert notes(outcome) == ["Tight has a deliberate bug: it violates tight with limit=4"]
 
 
 def test_parameters_missing_from_found_at_take_defaults(quorate, variants):
     """Regression: if such a parameter hid the bug, the note said that the bug was absent at `found_at`."""
     outcome = quorate("check", f"{variants}:Offset", "-p", "limit=4", "-p", "first=5")
-    assert notes(outcome) == ["Offset is broken on purpose: it violates tight at limit=4"]
+    assert notes(outcome) == ["Offset has a deliberate bug: it violates tight with limit=4"]
 
 
 def test_note_is_included_in_json(quorate, variants):
     data = json.loads(quorate("check", f"{variants}:Tight", "-p", "limit=3", "--format", "json").out)
-    assert data["notes"] == ["Tight is broken on purpose: it violates tight at limit=4"]
+    assert data["notes"] == ["Tight has a deliberate bug: it violates tight with limit=4"]
 
 
 def test_variant_passing_at_found_at_is_flagged(quorate, variants):
     [note] = notes(quorate("check", f"{variants}:Innocent"))
-    assert note == "Innocent is said to violate tight at these parameters, and does not"
+    assert note.startswith("Innocent is expected to violate tight")
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_correct_model_has_no_note(quorate, models):
 
 def test_sweep_prints_note_once(quorate, variants):
     outcome = quorate("check", f"{variants}:Tight", "-p", "limit=1..3")
-    assert notes(outcome) == ["Tight is broken on purpose: it violates tight at limit=4"]
+    assert notes(outcome) == ["Tight has a deliberate bug: it violates tight with limit=4"]
 
 
 def test_variant_defaults_to_found_at_parameters(quorate, variants):

@@ -158,7 +158,7 @@ def test_html_in_model_strings_is_escaped(violated, trace):
     elements = Elements(text)
     assert len(elements.all("script")) == 2
     assert elements.all("img") == []
-    assert "49" not in re.findall(r"\b49\b", text.partition("<body>")[2].partition("<script>")[0])
+    assert not re.search(r"\b49\b", text.partition("<body>")[2].partition("<script>")[0])
     [embedded_trace] = embedded(text).values()
     assert embedded_trace["steps"] == trace_to_data(hostile)["steps"]
 
@@ -253,7 +253,7 @@ def test_steps_list_enabled_actions_and_failed_guards(quorate, models, tmp_path)
     Path("stuck.py").write_text(Path(models).read_text().replace("require(self.x < self.limit)", "require(self.x < 1)"))
     quorate("check", "stuck.py:Counter", "--deadlock", "--report", "out.html")
     last = (tmp_path / "out.html").read_text().split('<li class="step ')[2]
-    assert "Nothing can happen any more." in last
+    assert "No step is enabled." in last
     assert "<code>count()</code> needs <code>self.x &lt; 1 (it is 1)</code>" in last
 
 

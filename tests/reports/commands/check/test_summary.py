@@ -73,7 +73,7 @@ def _model(_apart):
 
 def groups_in(text):
     """Return `{first word of a heading: {property: verdict}}`."""
-    blocks = re.findall(r"^([A-Z][a-z]+).*\n((?:  .*\n)+)", text, re.MULTILINE)
+    blocks = re.findall(r"^([A-Z][a-z]+).*(?<!:)\n((?:  .*\n)+)", text, re.MULTILINE)
     return {title: dict(re.split(r"  +", row.strip())[:2] for row in rows.splitlines()) for title, rows in blocks}
 
 

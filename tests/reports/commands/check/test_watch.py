@@ -34,7 +34,7 @@ def answer(start):
 
     def following():
         lines = iter(process.stdout.readline, "")
-        return "".join(iter(lambda: next(lines), "Watching counter.py. Ctrl-C ends it.\n"))
+        return "".join(iter(lambda: next(lines), "Watching counter.py. Press Ctrl-C to stop.\n"))
 
     yield following
     process.send_signal(signal.SIGINT)
@@ -44,7 +44,7 @@ def answer(start):
 
 @pytest.mark.slow
 def test_watch_reruns_after_each_edit(answer):
-    assert "violate" not in answer()
+    assert "✓ small holds" in answer()
     # Edit a file that the model imports.
     Path("limits.py").write_text("MOST = 2")
     assert "m.x <= MOST" in answer()

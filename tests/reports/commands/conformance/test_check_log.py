@@ -173,7 +173,7 @@ def test_no_event_is_skipped_in_any_log_encoding(follow, encoding, adapter, line
     """Regression: a log with a double charge conformed, because its first line began with a byte order mark."""
 
     def log(*events):
-        return "\r\n".join(["Grüße", *map(line.format, events)]).encode(encoding)
+        return "\r\n".join([*map(line.format, events), "Grüße"]).encode(encoding)
 
     assert follow(adapter, log("charge", "refund")) == (0, 2)
     assert follow(adapter, log("charge", "charge")) == (Exit.SAFETY, 1)
@@ -226,7 +226,7 @@ def test_spans_are_reported_by_span_number(tmp_path, monkeypatch, quorate):
     spans = [{"name": "charge", "startTimeUnixNano": str(n), "endTimeUnixNano": str(n)} for n in (1, 5)]
     Path("run.log").write_text(json.dumps({"resourceSpans": [{"scopeSpans": [{"spans": spans}]}]}))
     result = quorate("check-log", "counter.py:Objects", "run.log", "--explain")
-    assert "span 2 is no step of the model" in result.out
+    assert "span 2 is not a step of the model" in result.out
     assert "between spans 1 and 2: refund()" in result.out
 
 

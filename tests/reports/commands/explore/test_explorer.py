@@ -157,7 +157,7 @@ def test_path_is_kept_in_url_across_reload_and_back(visit, address):
     path = path_after("look(c2)", "take(c2)")
     expect_path(page, path)
     for _ in range(2):
-        page.get_by_text("All variables").click()
+        page.get_by_text("Variables, expressions").click()
         expect(page.locator('tr[data-variable="holders"] td')).to_have_text(re.compile(r"\{c2\}$"))
         expect(page.locator(".trail li")).to_have_count(3)
         page.reload()
@@ -203,8 +203,8 @@ def test_violating_state_is_highlighted_and_explained(visit, address):
 @pytest.mark.slow
 def test_expression_is_reevaluated_after_each_step(visit, address):
     page = visit(address)
-    page.get_by_text("All variables").click()
-    page.get_by_label("Evaluate here").fill("all(not m.saw[c] for c in m.Client)")
+    page.get_by_text("Variables, expressions").click()
+    page.get_by_label("Expression", exact=True).fill("all(not m.saw[c] for c in m.Client)")
     page.get_by_role("button", name="Evaluate").click()
     expect(page.locator("#answer.plain code")).to_have_text("True")
     page.get_by_role("link", name="look(c1)").click()
@@ -234,7 +234,7 @@ def test_marked_steps_and_link_lead_to_background_counterexample(visit, serve):
         marked_step.click()
     expect(page.locator(".moment.bad")).to_have_count(1)
     violation_url = page.url
-    page.get_by_role("link", name="start again").click()
+    page.get_by_role("link", name="restart").click()
     page.get_by_role("link", name="mutual_exclusion").click()
     expect(page).to_have_url(violation_url)
     expect(page.locator(".trail li")).to_have_count(5)
@@ -243,9 +243,9 @@ def test_marked_steps_and_link_lead_to_background_counterexample(visit, serve):
 @pytest.mark.slow
 def test_multiple_initial_states_are_offered_as_choices(visit, serve):
     page = visit(serve("Anywhere", "--no-check"))
-    wanted = [f"Start {number} saw = {{c1: {saw}, c2: {saw}}}" for number, saw in ((1, False), (2, True))]
+    wanted = [f"Initial state {number} saw = {{c1: {saw}, c2: {saw}}}" for number, saw in ((1, False), (2, True))]
     expect(page.locator(".choice")).to_have_text(wanted)
-    page.get_by_role("link", name="Start 2").click()
+    page.get_by_role("link", name="Initial state 2").click()
     expect_path(page, (1,))
     expect(page.locator('tr[data-variable="saw"] td')).to_have_text(["True", "True"])
 
@@ -255,8 +255,8 @@ def test_explorer_works_without_javascript(visit, address):
     page = visit(address, java_script_enabled=False)
     page.get_by_role("link", name="look(c1)").click()
     expect(page.locator("h1")).to_have_text("After 1 step")
-    page.get_by_text("All variables").click()
-    page.get_by_label("Evaluate here").fill("m.looks")
+    page.get_by_text("Variables, expressions").click()
+    page.get_by_label("Expression", exact=True).fill("m.looks")
     page.get_by_role("button", name="Evaluate").click()
     expect(page.locator("#answer code")).to_have_text("0")
 
@@ -264,7 +264,7 @@ def test_explorer_works_without_javascript(visit, address):
 @pytest.mark.slow
 def test_variables_are_filtered_by_name(visit, address):
     page = visit(address)
-    page.get_by_text("All variables").click()
+    page.get_by_text("Variables, expressions").click()
     page.get_by_role("searchbox").fill("hold")
     rows = [row.get_attribute("data-variable") for row in page.locator("tr[data-variable]:visible").all()]
     assert rows == ["holders"]

@@ -277,7 +277,7 @@ def test_bmc_finds_shortest_counterexample(quorate, pairs):
 def test_bmc_without_violation_is_inconclusive(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Small", "--engine", "bmc", "--max-depth", "5")
     assert outcome.code == Exit.INCONCLUSIVE
-    assert outcome.out.startswith("? Nothing fails in runs of up to 4 steps")
+    assert outcome.out.startswith("? No violation in runs of up to 4 steps")
     assert "distinct" not in outcome.out
     assert outcome.out.splitlines()[-1].endswith("--engine bmc --max-depth 5")
 

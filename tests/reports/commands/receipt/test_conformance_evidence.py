@@ -9,6 +9,7 @@ import pytest
 from quorate.analyses.receipt.code_evidence import audit_tests
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
+from quorate.data.reasons.receipt_findings import STORED_KINDS
 from quorate.language.loading.finder import find_model
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
 
@@ -210,7 +211,7 @@ def build(shop):
 def doubts(build, shop, one):
     source = Path(inspect.getsourcefile(type(build.model))).resolve()
     found = audit_tests(build, source, [(shop / "test_shop.py").resolve()], [one])
-    return [type(doubt).__name__ for doubt in found]
+    return [STORED_KINDS[type(doubt)] for doubt in found]
 
 
 @pytest.mark.slow

@@ -53,7 +53,7 @@ def test_finding_is_shown_in_every_format(quorate, jobs):
         shown = quorate("receipt", "jobs.py", "--format", form)
         assert shown.code == Exit.VACUOUS
         assert "charged_once" in shown.out
-        assert "✓ teeth" not in shown.out
+        assert "✓ mutation" not in shown.out
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"model": "jobs.py", "clean": true}', "\0"])

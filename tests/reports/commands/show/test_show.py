@@ -36,7 +36,7 @@ def test_why_option_uses_latest_failure_of_model(quorate, failed):
     assert refused.code == Exit.USAGE
     program, *words = shlex.split(refused.err.partition("help:")[2].rpartition("name it: ")[2])
     assert program == "quorate"
-    assert "can be taken" in quorate(*words).out
+    assert "is enabled" in quorate(*words).out
 
 
 def test_edited_model_prints_replay_command(quorate, failed):

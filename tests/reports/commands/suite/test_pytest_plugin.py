@@ -128,7 +128,7 @@ def test_invalid_suite_is_collection_error(run):
     Path("quorate.toml").write_text("[[check]]\n")
     code, _, out = run("quorate.toml")
     assert code == 2
-    assert "it names no model" in out
+    assert "the model key is missing" in out
     assert "Traceback" not in out
 
 

@@ -132,7 +132,7 @@ def test_a_proof_may_leave_a_parameter_unbounded(quorate):
     )
     result = quorate("test")
     assert result.code == Exit.HOLDS
-    assert "for any number" in result.out
+    assert "proved for any size" in result.out
 
 
 @pytest.mark.slow
@@ -152,7 +152,7 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
     Path("quorate.toml").write_text(SUITE.replace("[5, 2] }", "[5, 2] }\nmax_depth = 2\ndistinct = 99"))
     report = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
     assert report["exit_code"] == Exit.INCONCLUSIVE
-    assert report["checks"][0]["differences"] == ["it was holds, and is inconclusive"]
+    assert report["checks"][0]["differences"] == ["the verdict changed from holds to inconclusive"]
     assert not any("distinct" in problem for problem in report["checks"][0]["problems"])
 
 
@@ -188,9 +188,9 @@ def test_update_does_not_overwrite_passing_baseline_with_violation(project, quor
 
 
 def test_a_missing_baseline_is_mentioned(project, quorate):
-    assert "no baseline" not in quorate("test", "--workers", "1", "--only", "*=2").out
+    assert "quorate.lock is missing" not in quorate("test", "--workers", "1", "--only", "*=2").out
     Path("quorate.lock").unlink()
-    assert "no baseline" in quorate("test", "--workers", "1", "--only", "*=2").out
+    assert "quorate.lock is missing" in quorate("test", "--workers", "1", "--only", "*=2").out
 
 
 def test_interrupted_checks_are_counted_and_not_listed_as_failures(quorate, capsys):

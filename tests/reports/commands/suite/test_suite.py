@@ -281,7 +281,9 @@ def test_behavior_change_without_violation_is_described(suite, verify):
     assert code == Exit.VACUOUS
     changes = {check["name"]: check["differences"] for check in report["checks"] if check["differences"]}
     assert "action leave no longer fires" in changes["door.py:Door -p room=1"]
-    assert "condition require: self.inside[g] == 1 and self.fits() is never true" in changes["door.py:Door -p room=1"]
+    assert (
+        "condition require: self.inside[g] == 1 and self.fits() is now never true" in changes["door.py:Door -p room=1"]
+    )
     assert not any(check["problems"] for check in report["checks"])
 
 
@@ -341,18 +343,21 @@ FACTS = BaselineCounts(
         ({"levels": (1, 3, 8), "distinct": 12}, "3 more states at depth 3"),
         ({"levels": (1, 3), "distinct": 4}, "5 fewer states at depth 3"),
         ({"actions": {"go": (9, 0, 0)}}, "action go no longer fires"),
-        ({"actions": {}}, "action go is gone"),
+        ({"actions": {}}, "action go was removed"),
         ({"actions": {"go": (9, 18, 8)}}, "action go: 1 fewer step"),
-        ({"coverage": {}}, "condition branch: x > 1 was never true, and is no longer so, or is gone"),
-        ({"coverage": {"branch: x > 1": "never false"}}, "condition branch: x > 1 was never true, and is never false"),
+        ({"coverage": {}}, "condition branch: x > 1 was removed or is no longer reported as never true"),
+        (
+            {"coverage": {"branch: x > 1": "never false"}},
+            "condition branch: x > 1 changed from never true to never false",
+        ),
         (
             {"coverage": {"branch: x > 1": "never true", "require: y": "never false"}},
-            "condition require: y is never false",
+            "condition require: y is now never false",
         ),
-        ({"digest": "1" * 16}, "as many states as before at each depth, but not the same ones"),
-        ({"verdict": "violated", "property": "safe", "steps": 3}, "it was holds, and is violated (safe)"),
-        ({"properties": {"safe": "vacuous"}}, "property safe was holds, and is vacuous"),
-        ({"properties": {}}, "property safe is gone"),
+        ({"digest": "1" * 16}, "the reachable states changed, although their number at each depth did not"),
+        ({"verdict": "violated", "property": "safe", "steps": 3}, "the verdict changed from holds to violated (safe)"),
+        ({"properties": {"safe": "vacuous"}}, "property safe changed from holds to vacuous"),
+        ({"properties": {}}, "property safe was removed"),
         ({"terminal": 1}, "1 more terminal state"),
     ],
 )
@@ -498,7 +503,7 @@ def test_error_uses_requested_format(suite, quorate, format, start):
     result = quorate("test", "--format", format)
     assert result.code == Exit.USAGE
     assert result.out.startswith(start)
-    assert "means nothing in a suite" in result.out
+    assert "unknown key checks" in result.out
 
 
 # Regression: checks with the same name shared one result, so a suite passed despite a violation. The suites below

@@ -53,7 +53,7 @@ def test_table_lists_running_and_finished_checks(clock):
     assert heading.startswith("6 of 20 checks, 1 not as expected")
     # Failed checks stay visible; only the most recent passing checks are shown.
     assert [row[0] for row in body] == ["✗", *["✓"] * MAX_PASSED_ROWS, "·", "·"]
-    assert body[-2] == ["·", "2.00", "s", "31,456", "310.0", "k/s", "7", "runs", "first", "-p", "n=3"]
+    assert body[-2] == ["·", "2.00", "s", "31,456", "310.0", "k/s", "7", "running", "first", "-p", "n=3"]
     assert "good0" not in {row[-1] for row in body}
     table.on_finished(ended("second"))
     assert [row[-1] for row in rows(table)[1] if row[0] == "·"] == ["n=3"]
