@@ -90,7 +90,7 @@ def buy(self, c):
     Entry(
         "Q706",
         "method cannot be split into steps",
-        "Limit its control flow to `if`, `while` and `try`/`except`.",
+        "Limit the method's control flow to `if`, `while` and `try`/`except`.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
@@ -105,7 +105,7 @@ def buy(self, c):
     Entry(
         "Q707",
         "query inside an expression",
-        "A comprehension or `or` hides how often the query runs. Assign its result to a local first.",
+        "Inside a comprehension or an `or`, it is unclear how often a query runs. Assign its result to a local first.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
@@ -118,8 +118,8 @@ def buy(self, c):
     Entry(
         "Q708",
         "query in an aborted transaction",
-        "An error aborts a PostgreSQL transaction: add a savepoint, `with self.db.atomic():`. A MySQL deadlock rolls "
-        "back the whole transaction: put the `try` around it.",
+        "In PostgreSQL, an error aborts the transaction, so add a savepoint with `self.db.atomic()`. In MySQL, a "
+        "deadlock rolls back the whole transaction, so put the `try` around the transaction.",
         """\
 @transaction(c=Customer)
 def buy(self, c):

@@ -199,7 +199,7 @@ class Counter(Model):
     Entry(
         "Q017",
         "invalid probability or rate",
-        "Rates must be positive, and probabilities nonnegative with sum 1; an omitted value gets the remainder. "
+        "Rates must be positive. Probabilities must be nonnegative and sum to 1. An omitted value gets the remainder. "
         "Decimals are exact, so write `Fraction(1, 3)` for a third.",
         """\
 class Coin(Model):
@@ -232,7 +232,7 @@ class Coin(Model):
     Entry(
         "Q019",
         "misplaced timer",
-        "A timer advances only as a variable or a Map value: `Map(Server, Timer(10), init=None)`.",
+        "A timer must be a variable or a Map value: `Map(Server, Timer(10), init=None)`.",
         """\
 class Alarms(Model):
     set_for = Set(Timer(3), init=set())

@@ -174,7 +174,7 @@ def somebody_votes(self):
     Entry(
         "Q617",
         "invalid refinement mapping",
-        "The mapping must end by returning a dict of exactly the abstract model's variables.",
+        "The mapping must end by returning a dict whose keys are exactly the abstract model's variables.",
         """\
 class Clock(Model):
     hour = Int(0, 2, init=0)

@@ -79,7 +79,7 @@ def lead(self, i):
     Entry(
         "Q107",
         "unsupported unpacking",
-        "Write `a, b = pair` without `*`, or separate assignments.",
+        "Write `a, b = pair` without `*`, or use separate assignments.",
         """\
 @action(i=Server)
 def note(self, i):

@@ -74,7 +74,7 @@ def work(self, i):
     Entry(
         "Q614",
         "local used across a `yield`",
-        "Only state variables survive a `yield`. Declare one.",
+        "Locals do not survive a `yield`. Keep the value in a state variable.",
         """\
 @process(i=Worker)
 def work(self, i):
@@ -90,7 +90,7 @@ def work(self, i):
     Entry(
         "Q615",
         "process advanced by another action",
-        "Other actions can only reset a process to its first label. To change its control flow, override it in a "
+        "Other actions can only reset a process to its first label. To change the flow, override the process in a "
         "subclass.",
         """\
 @process(i=Worker)

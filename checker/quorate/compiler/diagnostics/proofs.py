@@ -8,8 +8,8 @@ PROOF_ERRORS = (
     Entry(
         "Q801",
         "cannot be encoded for every parameter value",
-        "Loops with dependent iterations or early exits are unsupported, as are type bounds that may be undefined. "
-        "Fix the parameter's value, or restrict it: `Param(3, minimum=1)`.",
+        "A loop cannot exit early, and its iterations must be independent. Type bounds must always be defined. "
+        "Give the parameter a fixed value, or restrict its range: `Param(3, minimum=1)`.",
         """\
 class Cake(Model):
     people = Param(3, minimum=0)

@@ -102,7 +102,7 @@ def advance(self, i):
     Entry(
         "Q309",
         "mixed types",
-        "A local, collection literal or conditional expression must have a single type.",
+        "Each local variable, collection literal and conditional expression must have a single type.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -152,8 +152,8 @@ def note(self, i):
     Entry(
         "Q313",
         "list mixed with tuple",
-        "Python never equates or concatenates the two. Wrap the list in `tuple(...)`. A Seq variable works with "
-        "either.",
+        "In Python, a list never equals a tuple, and the two cannot be concatenated. Wrap the list in `tuple(...)`. "
+        "A Seq variable works with either.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -231,7 +231,7 @@ def elect(self, i):
     Entry(
         "Q404",
         "map with missing keys",
-        "Cover every key, and move the condition into the value.",
+        "Give every key a value. Replace the `if` filter with a conditional expression.",
         """\
 @action(i=Server)
 def reset(self, i):

@@ -59,7 +59,7 @@ def reset(self):
     Entry(
         "Q904",
         "guard after a write",
-        "The guard sees the new value. To test the old one, move it above the write.",
+        "The guard sees the new value. To test the old value, move the guard above the write.",
         """\
 @action()
 def back(self):
