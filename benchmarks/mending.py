@@ -27,7 +27,8 @@ from quorate.language.loading.finder import _base_model, find_model, find_models
 from quorate.language.model import Model, derive_model, user_classes
 from quorate.language.params import BinaryExpression, Param
 from quorate.language.processes.declarations import Process
-from quorate.language.referenced_names import names_used_by_actions, referenced_names
+from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.source.parse_cache import referenced_names
 
 SECONDS = 60.0
 TEXT = (FunctionType, ActionDeclaration, Process, BinaryExpression, Param)

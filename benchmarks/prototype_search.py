@@ -162,7 +162,7 @@ def emit_step(module: Module, number: int, action: Action, n: int, words: int) -
     b, (state, origin, successors, origins, start) = begin_function(
         module, f"step.{action.name}", I64, state=POINTER, origin=I64, successors=POINTER, origins=POINTER, start=I64
     )
-    b.function.linkage = "internal"
+    b.function.internal = True
     position = b.variable(I64, start)
     word = b.load_at(state, 0)
     with b.for_range(0, n if action.of_participant else 1) as r, b.if_(action.guard(b, word, r)):

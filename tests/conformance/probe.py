@@ -98,7 +98,7 @@ class Probe:
         noted = (ctypes.c_uint8 * len(self.system.properties))()
         job = (ctypes.c_uint64 * Job.CELLS)()
         job[Job.STORE], job[Job.STUTTER], job[Job.END] = ctypes.addressof(self.store), ctypes.addressof(noted), 1
-        self.checking_steps.code.function("still", None, [ctypes.c_void_p])(ctypes.addressof(job))
+        self.checking_steps.code.function("check_stuttering", None, [ctypes.c_void_p])(ctypes.addressof(job))
         return noted
 
     def _fault(self, job):

@@ -175,7 +175,7 @@ def proved_and_searched(text, probe, folder, most):
         todo = probe.starts(at_size)
         seen = set(todo)
         for state in todo:
-            assert all(probe.evaluate(prop, at_size.at(state)) is True for prop in proved), (nodes, other, state)
+            assert all(probe.evaluated(prop, at_size.at(state)) is True for prop in proved), (nodes, other, state)
             for step in at_size.successors(state) if len(seen) < most else ():
                 if step.state not in seen:
                     seen.add(step.state)

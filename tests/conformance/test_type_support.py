@@ -88,7 +88,9 @@ def test_every_type_has_a_sample():
 
 
 def test_every_type_has_a_parameterized_encoding():
-    assert ENCODING_BY_TYPE.keys() == set(kinds()) - NO_VALUES.keys()
+    # A subclass uses the encoding of its base class.
+    assert all(issubclass(kind, tuple(ENCODING_BY_TYPE)) for kind in set(kinds()) - NO_VALUES.keys())
+    assert ENCODING_BY_TYPE.keys().isdisjoint(NO_VALUES)
 
 
 @pytest.mark.parametrize("name", SAMPLES)

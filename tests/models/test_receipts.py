@@ -7,6 +7,7 @@ import pytest
 from quorate import check
 from quorate.analyses.mutation.mutation_testing import CheckSetup
 from quorate.analyses.receipt.receipt import build_receipt
+from quorate.data.reasons.receipt_findings import STORED_KINDS
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate.language.properties.base import ExpectedViolation
 
@@ -29,7 +30,7 @@ QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
     "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in installed_model_names()]
 )
 def test_receipt_is_clean_except_for_known_findings(name):
-    findings = [type(finding).__name__ for finding in build_receipt(CheckSetup(name, {}, {}), workers=2).findings]
+    findings = [STORED_KINDS[type(finding)] for finding in build_receipt(CheckSetup(name, {}, {}), workers=2).findings]
     assert findings[:1] == ([DOUBTS[name]] if name in DOUBTS else [])
 
 

@@ -49,7 +49,7 @@ def test_function_compiles_to_a_wasm_module():
     ],
 )
 def test_unsupported_instruction_is_an_error(line):
-    with pytest.raises(InternalError, match="there is no WebAssembly"):
+    with pytest.raises(InternalError, match=r"cannot translate .* to WebAssembly"):
         object_code(FUNCTION.format(line))
 
 
@@ -84,5 +84,5 @@ two.2:
 br label %one.1
 }
 """
-    with pytest.raises(InternalError, match="two ways in"):
+    with pytest.raises(InternalError, match="irreducible loop"):
         object_code(text)

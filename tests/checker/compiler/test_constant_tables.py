@@ -1,6 +1,5 @@
 """Constant lookup tables in a module or class are read with Python's semantics."""
 
-import re
 from enum import Enum
 
 import pytest
@@ -90,11 +89,11 @@ def test_missing_key_is_a_runtime_error():
 @pytest.mark.parametrize(
     ("body", "code", "cure"),
     [
-        ("FARES[1] = 2", "Q503", "declare it in the class body"),
-        ("SEEN.add(self.n)", "Q503", "declare it in the class body"),
-        ("self.n = DEEP[1][2]", "Q310", "TABLE[one, other]"),
-        ("fares = FARES", "Q310", "tables of them can be read"),
-        ("self.n = FARES.pop(1)", "Q212", "go through its keys"),
+        ("FARES[1] = 2", "Q503", "declare a state variable"),
+        ("SEEN.add(self.n)", "Q503", "declare a state variable"),
+        ("self.n = DEEP[1][2]", "Q310", "TABLE[a, b]"),
+        ("fares = FARES", "Q310", "constant collection"),
+        ("self.n = FARES.pop(1)", "Q212", "for key in TABLE"),
         ("for one in SEEN: self.n = one", "Q111", "a tuple"),
     ],
 )
@@ -113,4 +112,4 @@ class Fares(Model):
 """)
     (error,) = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
     assert error.code == code
-    assert re.search(re.escape(cure), error.hint)
+    assert cure in error.hint

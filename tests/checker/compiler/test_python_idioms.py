@@ -198,7 +198,7 @@ def test_invalid_property_definition_gets_a_hint(errors, text):
 
 
 def test_async_action_is_refused_at_its_decorator(errors):
-    check_one(errors(model().replace("def step", "async def step")), "Q101", "action", "write def")
+    check_one(errors(model().replace("def step", "async def step")), "Q101", "action", "plain def")
 
 
 @pytest.mark.parametrize("last", ["self.n <= 3", "assert self.n <= 3"])
@@ -272,20 +272,20 @@ def in_body(errors, body):
 
 REFUSED = {
     # Effects outside the model: randomness, time, unique IDs, I/O and async tasks
-    "self.n = random.choice([1, 2])": ("Q211", "random.choice([1, 2])", "argument of the action"),
-    "self.n = random.randint(1, 2)": ("Q211", "random.randint(1, 2)", "argument of the action"),
-    "if random.random() < 0.5: self.n = 1": ("Q211", "random.random()", "argument of the action"),
-    "require(time.time() > 5)": ("Q211", "time.time()", "time passing is an action"),
-    "time.sleep(1)": ("Q211", "time.sleep(1)", "time passing is an action"),
-    "now = datetime.datetime.now()": ("Q211", "datetime.datetime.now()", "time passing is an action"),
+    "self.n = random.choice([1, 2])": ("Q211", "random.choice([1, 2])", "action argument"),
+    "self.n = random.randint(1, 2)": ("Q211", "random.randint(1, 2)", "action argument"),
+    "if random.random() < 0.5: self.n = 1": ("Q211", "random.random()", "action argument"),
+    "require(time.time() > 5)": ("Q211", "time.time()", "timeout as an action"),
+    "time.sleep(1)": ("Q211", "time.sleep(1)", "timeout as an action"),
+    "now = datetime.datetime.now()": ("Q211", "datetime.datetime.now()", "timeout as an action"),
     "x = uuid.uuid4()": ("Q211", "uuid.uuid4()", "Node(3)"),
     "asyncio.sleep(1)": ("Q211", "asyncio.sleep(1)", "action for each step"),
-    "x = self.fetch()": ("Q211", "self.fetch()", "write def"),
-    "print(f'{w} takes it')": ("Q211", "print(f'{w} takes it')", "take it out"),
-    "logging.info('%s', w)": ("Q211", "logging.info('%s', w)", "take it out"),
-    "log.info('%s', w)": ("Q211", "log.info('%s', w)", "take it out"),
-    "open('file')": ("Q211", "open('file')", "argument of the action"),
-    "x = os.environ['HOME']": ("Q310", "os.environ", "module's names"),
+    "x = self.fetch()": ("Q211", "self.fetch()", "plain def"),
+    "print(f'{w} takes it')": ("Q211", "print(f'{w} takes it')", "remove it"),
+    "logging.info('%s', w)": ("Q211", "logging.info('%s', w)", "remove it"),
+    "log.info('%s', w)": ("Q211", "log.info('%s', w)", "remove it"),
+    "open('file')": ("Q211", "open('file')", "action argument"),
+    "x = os.environ['HOME']": ("Q310", "os.environ", "constant collection"),
     # Python's collection idioms
     "x = copy.deepcopy(self.busy)": ("Q211", "copy.deepcopy(self.busy)", "assign"),
     "x = deque()": ("Q211", "deque()", "class body"),
@@ -293,13 +293,13 @@ REFUSED = {
     "x = next(v for v in self.Worker if self.busy[v])": (
         "Q211",
         "next(v for v in self.Worker if self.busy[v])",
-        "argument of the action",
+        "action argument",
     ),
-    "x = sorted(self.items, key=lambda y: -y)": ("Q211", "sorted(self.items, key=lambda y: -y)", "in order"),
+    "x = sorted(self.items, key=lambda y: -y)": ("Q211", "sorted(self.items, key=lambda y: -y)", "min(..., key=...)"),
     "for a, b in itertools.product(self.items, self.items): self.n = a": (
         "Q211",
         "itertools.product(self.items, self.items)",
-        "loop inside a loop",
+        "nested loops",
     ),
     "del self.cache[w]": ("Q101", "del self.cache[w]", "self.cache[w] = None"),
     "del self.busy[w]": ("Q101", "del self.busy[w]", "T | None"),
@@ -328,29 +328,29 @@ REFUSED = {
     "self.job += 1": ("Q305", "self.job += 1", "match"),
     "self.n = self.busy[w]": ("Q301", "self.busy[w]", "int(...)"),
     "self.busy[w] = 1": ("Q301", "1", "True"),
-    "self.owner = 1": ("Q301", "1", "argument of the action"),
+    "self.owner = 1": ("Q301", "1", "action argument"),
     "require(w.index == 0)": ("Q204", "w.index", "symmetric=False"),
     # Undefined methods
     "self.emit('taken')": ("Q203", "self.emit", "def emit(self, ...)"),
-    "super().__init__()": ("Q211", "super().__init__()", "take it out"),
+    "super().__init__()": ("Q211", "super().__init__()", "remove the call"),
     # Strings
-    "require(w == 'w1')": ("Q106", "'w1'", "argument of the action"),
-    "require('w1' != self.owner)": ("Q106", "'w1'", "argument of the action"),
-    "self.busy['w1'] = True": ("Q106", "'w1'", "argument of the action"),
+    "require(w == 'w1')": ("Q106", "'w1'", "action argument"),
+    "require('w1' != self.owner)": ("Q106", "'w1'", "action argument"),
+    "self.busy['w1'] = True": ("Q106", "'w1'", "action argument"),
     "require(self.job == 'taken')": ("Q106", "'taken'", "Job.TAKEN"),
     "self.job = 'TAKEN'": ("Q106", "'TAKEN'", "Job.TAKEN"),
-    "x = f'{w}'": ("Q101", "f'{w}'", "no text"),
+    "x = f'{w}'": ("Q101", "f'{w}'", "cannot hold strings"),
     # Control flow
     "while self.n < 3: self.n += 1": ("Q102", "while self.n < 3: self.n += 1", "require"),
-    "with log: self.n = 1": ("Q101", "with log: self.n = 1", "at once"),
+    "with log: self.n = 1": ("Q101", "with log: self.n = 1", "already atomic"),
     "yield 1": ("Q101", "yield 1", "@process"),
     "def f(x): return x\nself.n = f(1)": ("Q104", "def f(x): return x", "method of the model"),
-    "a, *b = self.items": ("Q107", "a, *b", "one by one"),
+    "a, *b = self.items": ("Q107", "a, *b", "each part separately"),
     "self.n = 1 + self.items.pop()": ("Q505", "self.items.pop()", "x = self.items.pop()"),
     "self.total = 1": ("Q203", "self.total", "total = Int("),
     "require(self.n < 2, 'no more')": ("Q210", "require(self.n < 2, 'no more')", "comment"),
     # Regression: this passed a check, although Python treats TOTAL as an unbound local, not as the global.
-    "TOTAL += 1\nself.n = TOTAL": ("Q202", "TOTAL", "variable of the model"),
+    "TOTAL += 1\nself.n = TOTAL": ("Q202", "TOTAL", "state variable"),
 }
 
 

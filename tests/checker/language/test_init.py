@@ -69,5 +69,5 @@ def test_error_names_the_uninitialized_variable_or_entry(body, told):
         model().initial_states()
     text = caught.value.message + "".join(d.message for d in caught.value.diagnostics)
     assert told in text
-    assert "value" in text
+    assert ("unassigned" if body is partly else "no value yet") in text
     assert "Unset" not in text

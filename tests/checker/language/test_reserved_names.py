@@ -32,10 +32,10 @@ def test_variable_that_shadows_a_model_attribute_is_rejected(name):
 
 def test_invalid_properties_params_and_initial_values_are_rejected():
     listed = type("Listed", (Reading,), {"properties": [{1}]})
-    with pytest.raises(LoadError, match="no property"):
+    with pytest.raises(LoadError, match="not a property"):
         listed().model_properties()
     alone = type("Alone", (Reading,), {"properties": "agreement"})
-    with pytest.raises(LoadError, match="no property"):
+    with pytest.raises(LoadError, match="not a property"):
         alone().model_properties()
     nameless = type("Nameless", (Reading,), {"read": Int(0, Param(3), init=0)})
     with pytest.raises(LoadError):

@@ -84,7 +84,7 @@ def test_a_crash_resets_to_the_initial_values_at_the_given_parameters():
     ("declare", "cause"),
     [
         (lambda n, v: Map(n, v, init=0), "Version"),
-        (lambda n, v: Map(n, Record(term=v), init=...), "no one initial value"),
+        (lambda n, v: Map(n, Record(term=v), init=...), "initial value is not unique"),
         (lambda n, v: Map(n, Int(0, 1, durable=True), init=0), "durable=True has no effect"),
     ],
 )

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate import Int, Map, Model, Node, action, check, invariant, prove, require, simulate, step_invariant
-from quorate.data.errors import DeclarationError, LoadError
+from quorate.data.errors import DeclarationError, Exit, LoadError
 from quorate.data.verdict import Proved
 
 
@@ -67,4 +67,4 @@ def test_int_with_a_single_bound_is_rejected():
 
 
 def test_simulate_accepts_unbounded_integers():
-    assert simulate(Count, max_time=0.2, seed=1).exit_code != 0
+    assert simulate(Count, max_time=0.2, seed=1).exit_code == Exit.INCONCLUSIVE

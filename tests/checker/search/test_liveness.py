@@ -390,7 +390,7 @@ class Each(Model):
 
 def test_per_argument_fairness_is_suggested_only_when_it_helps(cache):
     """In `Each`, the clients alternate between 1 and 2, and may never both be at 2 even with per-client fairness."""
-    assert reasons(Each(), cache)[-1] == "no fairness of actions would rule out such runs"
+    assert reasons(Each(), cache)[-1] == "no fairness assumption on the actions would rule out all such counterexamples"
 
     class Stays(Each):
         def work(self, i):

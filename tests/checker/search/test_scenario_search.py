@@ -256,7 +256,7 @@ def test_check_and_simulate_follow_the_scenario(along, code, steps):
         assert set(result.trace.steps[0].state) == set(Queue().variables)
     simulation = quorate.simulate(Queue, along=along, seed=1, walks=3_000)
     assert simulation.exit_code == (code if steps else Exit.INCONCLUSIVE)
-    assert ("did not happen" in getattr(simulation.verdict, "reason", "")) == (code == Exit.VACUOUS)
+    assert ("was not reached" in getattr(simulation.verdict, "reason", "")) == (code == Exit.VACUOUS)
 
 
 class Deep(Model):

@@ -216,7 +216,7 @@ def describe_reason(reason: InconclusiveReason) -> str:
         case NeedsExhaustiveSearch():
             return "simulation does not check temporal properties; use `quorate check`"
         case OnlySimulated(count, longest):
-            return f"{count:,} walks of up to {longest:,} steps"
+            return f"{count:,} walk{'' if count == 1 else 's'} of up to {longest:,} step{'' if longest == 1 else 's'}"
         case SolverStopped(unproved.SolverGaveUp(text), depth):
             return f"z3 gave up ({text}) after checking runs of {depth} states"
         case SolverStopped(inner, depth):
