@@ -55,7 +55,7 @@ def _write_starter(file: Path, name: str, page: TextPage) -> int:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
     page.line(f"Wrote {file}: {STARTERS[name]} with a bug in it.")
     page.blank()
-    page.line(f"Find it:  quorate check {shell.quote(str(file))}")
+    page.line(f"Find the bug:  quorate check {shell.quote(str(file))}")
     return Exit.HOLDS
 
 

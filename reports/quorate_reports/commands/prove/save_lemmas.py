@@ -15,15 +15,17 @@ if TYPE_CHECKING:
     from quorate.data.results import FoundLemma
     from quorate.language.model import Model
 
-GENERATED_PREFIX = '"""What is always true of '
-"""The start of every generated lemma file. A file that starts differently is never overwritten."""
+GENERATED_PREFIX, LEGACY_PREFIX = '"""Inferred lemmas for ', '"""What is always true of '
+"""The start of every generated lemma file, now and in earlier releases. No other file is overwritten."""
 
 
 def validate_save_path(file: Path) -> None:
     """Raise UsageError if `file` lacks the `.py` suffix, or exists and is not a generated lemma file."""
     if file.suffix != ".py":
         raise UsageError(f"--save needs a .py file, not {file}", hint=f"use --save {file.with_suffix('.py').name}")
-    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(GENERATED_PREFIX):
+    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(
+        (GENERATED_PREFIX, LEGACY_PREFIX)
+    ):
         raise UsageError(f"{file} already exists and is not a generated lemma file", hint="choose another name")
 
 
@@ -47,9 +49,9 @@ def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -
         modules |= {module} if uses else set()
     imports = [*(f"import {module}" for module in sorted(modules)), "from quorate import invariant"]
     lines = [
-        f"{GENERATED_PREFIX}{type(model).__name__}, as `quorate prove` found it.",
+        f"{GENERATED_PREFIX}{type(model).__name__}, written by `quorate prove`.",
         "",
-        f"To keep it there: `from {name} import found` in the file of the model, and `lemmas = found` in its class.",
+        f"To use them, add `from {name} import found` to the model's file and `lemmas = found` to its class.",
         '"""',
         "",
         *imports,

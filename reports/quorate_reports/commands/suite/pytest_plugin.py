@@ -167,7 +167,7 @@ class SuiteItem(pytest.Item):
             from quorate_reports.text.trace import trace_to_text
 
             lines += ["", trace_to_text(outcome.counterexample)]
-        raise NotAsExpected("\n".join([*lines, f"again: {self.entry.command}"]))
+        raise NotAsExpected("\n".join([*lines, f"reproduce: {self.entry.command}"]))
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Show an unexpected result as its message alone, without a traceback."""

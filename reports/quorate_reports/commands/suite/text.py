@@ -107,7 +107,7 @@ class SuiteTextWriter:
                 for path in (path for path in paths if path.suffix != ".dot"):
                     self.page.verbatim(f"saved {path}", indent=4)
             diff = None if outcome.problems else _diff_command(entry)
-            label = "what changed: " if diff else "again: "
+            label = "what changed: " if diff else "reproduce: "
             self.page.line((label, DIM), diff or entry.command, indent=4, wraps=False)
             self.page.blank()
 

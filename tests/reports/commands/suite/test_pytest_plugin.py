@@ -102,7 +102,7 @@ def test_tests_and_suite_run_under_xdist_with_readable_failures(run):
     assert list(outcomes.values()).count("passed") == 5
     assert "assert <Counter: ✗ small fails after 5 steps>" in out
     assert "count()  x = 5" in out
-    assert "again: quorate check counting.py:Counter -p limit=9" in out
+    assert "reproduce: quorate check counting.py:Counter -p limit=9" in out
     # The failure shows the full report and no traceback frames inside Quorate.
     assert "Never five." in out
     assert "verdict.py" not in out
