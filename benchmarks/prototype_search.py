@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.jit import CompiledModule, compile_module
-from quorate.codegen.llvm.module import I1, I64, POINTER, Function, Module, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, POINTER, Function, Module, Value, bool_constant, i64
 from quorate.search.recent_state_cache import RecentStateCache
 from quorate.search.visited_set import VisitedSet
 from quorate.search.visited_set_codegen import emit_visited_set
@@ -208,8 +208,8 @@ def emit_consistent(module: Module, layout: Layout, words: int) -> None:
     b, (store, first, stop) = begin_function(module, "consistent", I64, store=POINTER, first=I64, stop=I64)
     with b.for_range(first, stop) as number:
         state = b.load_at(store, b.mul(number, i64(words)))
-        committed: MutableLocal = b.variable(I1, boolean(False))
-        aborted: MutableLocal = b.variable(I1, boolean(False))
+        committed: MutableLocal = b.variable(I1, bool_constant(False))
+        aborted: MutableLocal = b.variable(I1, bool_constant(False))
         with b.for_range(0, layout.n) as r:
             here = field(b, state, b.shl(r, i64(1)), 2)
             committed.set(b.or_(committed.get(), b.icmp_unsigned("==", here, i64(COMMITTED))))

@@ -117,13 +117,13 @@ else:
     __all__ += ["check", "with_faults"]
 
 
-def _compiles(model: Model, action: Any) -> bool:
+def _can_compile_action(model: Model, action: Any) -> bool:
     from quorate.compiler.compile import can_compile
 
     return can_compile(model, action)
 
 
-Model._compiles = _compiles
+Model._compiles = _can_compile_action
 
 
 @functools.cache

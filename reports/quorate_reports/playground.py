@@ -129,7 +129,7 @@ class Playground:
             background = None
             if self._last_check is not None and self._last_check[0] == text:
                 result = self._last_check[1]
-                background = CheckStatus.finished(result, counterexamples(result))
+                background = CheckStatus.from_result(result, counterexamples(result))
             _, html = handle_request(
                 self._last_explorer[1], PageRequest(True, query.get("path", ""), query.get("eval", ""), background)
             )
@@ -141,7 +141,7 @@ class Playground:
 def _run_on_source(
     source: str, width: int, command: Callable[[RecordingPage, Model], PlaygroundAnswer]
 ) -> PlaygroundAnswer:
-    """Load the model in `source` and run `command` on it; a broken variant gets the parameters that expose its bug."""
+    """Run `command` on the model in `source`. A deliberately buggy model gets the parameters that expose its bug."""
     page, start = RecordingPage(width), time.perf_counter()
     FILE.write_text(source, encoding="utf-8")
     try:
@@ -161,7 +161,7 @@ def _run_on_source(
 
 
 def _load_main_model() -> type[Model]:
-    """Return the only model that is not a broken variant, or else the only variant."""
+    """Return the source's only model. Deliberately buggy variants count only if there is no other model."""
     models = find_models(str(FILE))
     candidates = [model for model in models if model.expected is None] or models
     if len(candidates) > 1:

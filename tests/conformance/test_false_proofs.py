@@ -47,7 +47,7 @@ def try_model(seed, tallies, probe, folder):
             false |= {claim for claim in asker.properties if claim not in false and not claim(view)}
     prover = ParameterizedProver(asker.build, asker, 0.3, lambda: False, lambda line: None, workers=1)
     prover.run(InProcessPool(asker), prover.indices, 1)
-    proved = {asker.properties[number] for number in prover.proved()}
+    proved = {asker.properties[number] for number in prover.proved_properties()}
     assert not proved & false, f"seed {seed} proves {[claim.name for claim in proved & false]} of\n{text}"
     # This also tests the axioms that the queries added.
     validate_encoding(asker, model(), prover.indices, seed=seed)

@@ -169,7 +169,7 @@ def proved_and_searched(text, probe, folder, most):
     fit = asker.restricted_to([number for number in range(len(invariants)) if asker.property_error(number) is None])
     prover = ParameterizedProver(build, fit, 0.3, lambda: False, lambda line: None, workers=1)
     prover.run(InProcessPool(fit), prover.indices, 1)
-    proved = [fit.properties[number] for number in prover.proved()]
+    proved = [fit.properties[number] for number in prover.proved_properties()]
     for nodes, other in ((1, 0), (2, 2), (3, 1), (4, 2)) if proved else ():
         at_size = model(nodes=nodes, given=other)
         todo = probe.starts(at_size)

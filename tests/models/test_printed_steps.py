@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.execution.partial_state_match import mismatches
+from quorate.execution.partial_state_match import mismatched_names
 from quorate.execution.step_patterns import parse_step_patterns, resolve_step
 from quorate.language.loading.finder import load_installed_models
 from quorate.language.state import value_to_data
@@ -35,6 +35,6 @@ def test_printed_step_round_trips(written):
             action, parsed_arguments = resolve_step(model(), parsed)
             assert action.name == step.action, (name, text)
             assert list(parsed_arguments) == list(arguments), (name, text)
-            assert not [*mismatches(arguments, parsed_arguments)], (name, text)
+            assert not [*mismatched_names(arguments, parsed_arguments)], (name, text)
             count += 1
     assert count > 100

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from contextlib import nullcontext
 
-from quorate.codegen.guard_prefilter import PrefilterFunction, PrefilterResults
+from quorate.codegen.guard_prefilter import PrefilterFunction, PrefilterMaskEmitter
 from quorate.codegen.kernel_abi import STRIP, Job, StateFlags
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I8, I64, POINTER, Function, Module, Value, i64
@@ -23,8 +23,8 @@ def update_orbit_size(b: LLVMBuilder, job: Value) -> None:
     b.store_at(job, int(Job.EXTRA_WEIGHT), b.sub(size, i64(1)))
 
 
-def _clear_counted(b: LLVMBuilder, job: Value) -> None:
-    """Clear `StateFlags.COUNTED` in every state of the current strip."""
+def _clear_counted_flags(b: LLVMBuilder, job: Value) -> None:
+    """Emit code that clears `StateFlags.COUNTED` in the batch of states being expanded."""
     live, block = b.load_at(job, int(Job.LIVE), POINTER), b.load_at(job, int(Job.BLOCK))
     first, end = (b.sub(b.load_at(job, int(cell)), block) for cell in (Job.STRIP, Job.END))
     with b.for_range(first, end) as state:
@@ -52,45 +52,46 @@ def emit_expand(
     """
     b, (job,) = begin_function(module, name, I64, job=POINTER)
 
-    def get(cell: Job) -> Value:
+    def load_job_field(cell: Job) -> Value:
         return b.load_at(job, int(cell))
 
-    def put(cell: Job, value: Value) -> None:
+    def store_job_field(cell: Job, value: Value) -> None:
         b.store_at(job, int(cell), value)
 
-    limit, counts = get(Job.LIMIT), b.load_at(job, int(Job.COUNTS), POINTER)
+    limit, counts = load_job_field(Job.LIMIT), b.load_at(job, int(Job.COUNTS), POINTER)
 
     def call_expansion(index: int, expansion: Function) -> None:
-        put(Job.ENABLED, i64(0))
-        put(Job.GENERATED, i64(0))
+        store_job_field(Job.ENABLED, i64(0))
+        store_job_field(Job.GENERATED, i64(0))
         b.call(expansion, [job])
         for offset, cell in enumerate((Job.ENABLED, Job.GENERATED)):
             i = 2 * index + offset
-            b.store_at(counts, i, b.add(b.load_at(counts, i), b.mul(get(cell), load_orbit_size(b, job))))
-        with b.if_(b.icmp_unsigned("<", get(Job.FIRST), get(Job.END))):
+            b.store_at(counts, i, b.add(b.load_at(counts, i), b.mul(load_job_field(cell), load_orbit_size(b, job))))
+        with b.if_(b.icmp_unsigned("<", load_job_field(Job.FIRST), load_job_field(Job.END))):
             b.ret(i64(1))
 
-    results = None if prefilters is None else PrefilterResults(b, job, prefilters, strip)
-    with b.while_(lambda: b.icmp_unsigned("<", get(Job.STRIP), limit)):
+    results = None if prefilters is None else PrefilterMaskEmitter(b, job, prefilters, strip)
+    with b.while_(lambda: b.icmp_unsigned("<", load_job_field(Job.STRIP), limit)):
         if results is not None:
-            results.advance()
-        strip_end = b.add(get(Job.STRIP), i64(strip))
-        put(Job.END, b.select(b.icmp_unsigned("<", strip_end, limit), strip_end, limit))
+            results.advance_strip()
+        strip_end = b.add(load_job_field(Job.STRIP), i64(strip))
+        store_job_field(Job.END, b.select(b.icmp_unsigned("<", strip_end, limit), strip_end, limit))
         is_start = b.and_(
-            b.icmp_unsigned("==", get(Job.ACTION), i64(0)), b.icmp_unsigned("==", get(Job.FIRST), get(Job.STRIP))
+            b.icmp_unsigned("==", load_job_field(Job.ACTION), i64(0)),
+            b.icmp_unsigned("==", load_job_field(Job.FIRST), load_job_field(Job.STRIP)),
         )
         with b.if_(is_start):
             before_strip(b, job)
         for index, expansion in enumerate(expansions):
-            with b.if_(b.icmp_unsigned("==", get(Job.ACTION), i64(index))):
+            with b.if_(b.icmp_unsigned("==", load_job_field(Job.ACTION), i64(index))):
                 with nullcontext() if results is None else results.unless_ruled_out(index):
                     call_expansion(index, expansion)
                 if index in last_parts:
-                    _clear_counted(b, job)
-                put(Job.ACTION, i64(index + 1))
-                put(Job.FIRST, get(Job.STRIP))
+                    _clear_counted_flags(b, job)
+                store_job_field(Job.ACTION, i64(index + 1))
+                store_job_field(Job.FIRST, load_job_field(Job.STRIP))
         after_strip(b, job)
-        put(Job.STRIP, get(Job.END))
-        put(Job.FIRST, get(Job.END))
-        put(Job.ACTION, i64(0))
+        store_job_field(Job.STRIP, load_job_field(Job.END))
+        store_job_field(Job.FIRST, load_job_field(Job.END))
+        store_job_field(Job.ACTION, i64(0))
     b.ret(i64(0))

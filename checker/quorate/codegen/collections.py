@@ -6,14 +6,14 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import reduce
 
-from quorate.codegen.llvm.module import I1, I64, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, Value, bool_constant, i64
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import (
     WORD,
     cell_layout,
-    header,
+    header_bits,
     is_narrow,
-    slot_kind,
+    slot_type,
     width,
     word_count,
     word_masks,
@@ -22,8 +22,8 @@ from quorate.codegen.packing.sorted_collections import SortedSlotEmitter, has_fe
 from quorate.language.types import BagType, MapType, SeqType, SetType, Type, UnionType
 
 
-def rank_range(kind: Type, option: int | None) -> tuple[Type, int]:
-    """Return the element type of a bitset, or its message type `option`, and the rank of that type's first value."""
+def element_type_and_offset(kind: Type, option: int | None) -> tuple[Type, int]:
+    """Return a bitset's element type and 0, or, given `option`, that message type and the index of its first bit."""
     assert isinstance(kind, SetType)
     if option is None:
         return kind.element, 0
@@ -46,17 +46,17 @@ class CollectionEmitter(SortedSlotEmitter):
 
     @contextmanager
     def each_element(self, ref: PackedRef, option: int | None = None) -> Iterator[Value]:
-        """Emit a loop over the elements in order; with `option`, over the unwrapped messages of that type only. The
-        loop body may branch out, or fall through to continue with the next element."""
+        """Emit a loop over the elements in order. If `option` selects a message type, visit only those messages,
+        unwrapped. The loop body may branch out, or fall through to continue with the next element."""
         kind = ref.type
         if isinstance(kind, MapType):
             with self.b.for_range(0, kind.key_type.cardinality) as link:
-                queue = self.cell(ref, link)
+                queue = self.cell_ref(ref, link)
                 with self.each_element(queue, option) as element:
                     yield element
         elif isinstance(kind, SeqType):
             with self.b.for_range(i64(0), self.seq_length(ref)) as index:
-                item = self.load(self.cell(ref, index))
+                item = self.load(self.cell_ref(ref, index))
                 with self._if_variant(kind.element, item, option) as element:
                     yield element
         elif kind.has_bits:
@@ -64,7 +64,7 @@ class CollectionEmitter(SortedSlotEmitter):
                 yield element
         else:
             with self.each_slot(ref) as (_, entry):
-                entry_type = slot_kind(kind)
+                entry_type = slot_type(kind)
                 with self._if_variant(entry_type.of, self.unwrap(entry_type, entry), option) as element:
                     yield element
 
@@ -75,40 +75,40 @@ class CollectionEmitter(SortedSlotEmitter):
             return
         assert isinstance(kind, UnionType)
         with self.b.if_(self.has_tag(kind, option, value)):
-            yield self.payload(kind, option, value)
+            yield self.extract_message(kind, option, value)
 
     @contextmanager
     def each_distinct_message(self, bag: PackedRef, option: int) -> Iterator[Value]:
         """Emit a loop over the distinct messages of type `option` in a bag."""
-        b, entry_type = self.b, slot_kind(bag.type)
+        b, entry_type = self.b, slot_type(bag.type)
         assert isinstance(entry_type.of, UnionType)
         if has_few_slots(bag.type):
             # Build a mask of the matching slots. It is usually zero, and then no further work is done.
             matches, previous = i64(0), b.variable(I64, i64(0))
-            for position, is_match in enumerate(self.match_slots(bag, option)):
+            for position, is_match in enumerate(self.test_slot_types(bag, option)):
                 matches = b.or_(matches, b.shl(b.zext(is_match, I64), i64(position)))
             with self.each_set_bit(matches) as index:
-                entry = self.load(self.cell(bag, index))
+                entry = self.load(self.cell_ref(bag, index))
                 with b.if_(b.icmp_unsigned("!=", entry, previous.get())):
                     previous.set(entry)
-                    yield self.payload(entry_type.of, option, self.unwrap(entry_type, entry))
+                    yield self.extract_message(entry_type.of, option, self.unwrap(entry_type, entry))
             return
         with self.each_slot(bag) as (index, entry), b.region("same") as skip:
             with b.if_(b.icmp_unsigned("!=", index, i64(0))):
-                b.branch_if(self.equal(entry_type, self.load(self.cell(bag, b.sub(index, i64(1)))), entry), skip)
+                b.branch_if(self.equal(entry_type, self.load(self.cell_ref(bag, b.sub(index, i64(1)))), entry), skip)
             with self._if_variant(entry_type.of, self.unwrap(entry_type, entry), option) as message:
                 yield message
 
-    def match_slots(self, bag: PackedRef, option: int) -> list[Value]:
+    def test_slot_types(self, bag: PackedRef, option: int) -> list[Value]:
         """Emit, for each slot of a small bag, a test that it holds a message of type `option`."""
-        b, messages = self.b, slot_kind(bag.type).of
+        b, messages = self.b, slot_type(bag.type).of
         assert isinstance(messages, UnionType)
-        codes = 1 << header(messages)[0]
+        codes = 1 << header_bits(messages)[0]
         return [b.icmp_unsigned("<", b.sub(code, i64(option * codes + 1)), i64(codes)) for code in self.load_slots(bag)]
 
     def may_have_message(self, ref: PackedRef, option: int) -> Value:
         """Emit a conservative test that a bitset has a message of type `option`, by checking whole words."""
-        element, first = rank_range(ref.type, option)
+        element, first = element_type_and_offset(ref.type, option)
         bits = i64(0)
         for word in word_masks(first, element.cardinality):
             bits = self.b.or_(bits, self.b.load_at(ref.address, word))
@@ -117,7 +117,7 @@ class CollectionEmitter(SortedSlotEmitter):
     @contextmanager
     def _each_bitset_element(self, ref: PackedRef, option: int | None) -> Iterator[Value]:
         kind, b = ref.type, self.b
-        element, first = rank_range(kind, option)
+        element, first = element_type_and_offset(kind, option)
         count = element.cardinality
         if count == 0:
             with b.for_range(0, 0) as index:
@@ -140,8 +140,8 @@ class CollectionEmitter(SortedSlotEmitter):
     def element_at_bit(self, element: Type, index: Value, first: int) -> Value:
         return self.unrank(element, self.b.sub(index, i64(first)) if first else index)
 
-    def rank_loops(self, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
-        """Yield, for each word of a bitset, a loop over the ranks of the elements in that word."""
+    def bitset_word_loops(self, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
+        """Yield one loop per word of a bitset. Each loop visits the indices of that word's set bits."""
         if is_narrow(kind):
             yield self.each_set_bit(value)
             return
@@ -166,9 +166,9 @@ class CollectionEmitter(SortedSlotEmitter):
         assert isinstance(kind, MapType)
         assert isinstance(kind.value_type, SeqType)
         with self.b.for_range(0, kind.key_type.cardinality) as link:
-            queue = self.cell(ref, link)
+            queue = self.cell_ref(ref, link)
             with self.b.if_(self.b.icmp_unsigned("!=", self.seq_length(queue), i64(0))):
-                head = self.load(self.cell(queue, i64(0)))
+                head = self.load(self.cell_ref(queue, i64(0)))
                 with self._if_variant(kind.value_type.element, head, option) as message:
                     yield queue, message
 
@@ -176,29 +176,29 @@ class CollectionEmitter(SortedSlotEmitter):
 
     def locate_bit(self, ref: PackedRef, rank: Value) -> tuple[Value, Value]:
         """Return the word address and bit index of the element with this rank in a bitset."""
-        bit = self.cell(ref, rank)
+        bit = self.cell_ref(ref, rank)
         return bit.address, i64(bit.shift) if isinstance(bit.shift, int) else bit.shift
 
     def contains(self, ref: PackedRef, item: Value) -> Value:
         kind, b = ref.type, self.b
         element = _element_type(kind)
         if element.cardinality == 0:
-            return boolean(False)
+            return bool_constant(False)
         if kind.has_bits:
             address, shift = self.locate_bit(ref, self.rank(element, item))
             return b.trunc(b.lshr(b.load(address), shift), I1)
         if has_few_slots(kind):
             return b.icmp_unsigned("!=", self.count(ref, item), i64(0))
-        is_present = b.variable(I1, boolean(False))
+        is_present = b.variable(I1, bool_constant(False))
         with b.region("found") as leave, self.each_element(ref) as other, b.if_(self.equal(element, other, item)):
-            is_present.set(boolean(True))
+            is_present.set(bool_constant(True))
             b.branch(leave)
         return is_present.get()
 
     def count(self, ref: PackedRef, item: Value) -> Value:
         kind = ref.type
         if has_few_slots(kind):
-            b, code = self.b, self.wrap_some(slot_kind(kind), item)
+            b, code = self.b, self.wrap_some(slot_type(kind), item)
             return reduce(b.add, (b.zext(b.icmp_unsigned("==", c, code), I64) for c in self.load_slots(ref)), i64(0))
         total = self.b.variable(I64, i64(0))
         with self.each_element(ref) as other:
@@ -225,7 +225,7 @@ class CollectionEmitter(SortedSlotEmitter):
         total = b.variable(I64, i64(0))
         if isinstance(kind, MapType):
             with b.for_range(0, kind.key_type.cardinality) as link:
-                total.add(self.seq_length(self.cell(ref, link)))
+                total.add(self.seq_length(self.cell_ref(ref, link)))
         else:
             with self.each_slot(ref):
                 total.add(i64(1))
@@ -276,7 +276,7 @@ class CollectionEmitter(SortedSlotEmitter):
             sources.append((right, left))
         for source, other in sources:
             with self.each_element(source) as element:
-                in_other = boolean(True) if name == "union" else self.contains(other, element)
+                in_other = bool_constant(True) if name == "union" else self.contains(other, element)
                 include = in_other if name in ("union", "intersection") else b.not_(in_other)
                 with b.if_(include):
                     self.add(result, element, on_full)
@@ -292,7 +292,7 @@ class CollectionEmitter(SortedSlotEmitter):
                 difference = b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word)))
                 excess = b.or_(excess, difference)
             return b.icmp_unsigned("==", excess, i64(0))
-        result = b.variable(I1, boolean(True))
+        result = b.variable(I1, bool_constant(True))
         with self.each_element(left) as element:
             result.set(b.and_(result.get(), self.contains(right, element)))
         return result.get()
@@ -305,7 +305,7 @@ class CollectionEmitter(SortedSlotEmitter):
         length = self.seq_length(ref)
         fail_if_full(self.b.icmp_unsigned(">=", length, i64(kind.max_len)))
         if kind.max_len:
-            self.store(self.cell(ref, length), item)
+            self.store(self.cell_ref(ref, length), item)
             self.set_seq_length(ref, self.b.add(length, i64(1)))
 
     def normalize_index(self, index: Value, length: Value, fail_if: Callable[[Value], None]) -> Value:
@@ -320,14 +320,14 @@ class CollectionEmitter(SortedSlotEmitter):
         kind, b = ref.type, self.b
         assert isinstance(kind, SeqType)
         if not kind.max_len:
-            fail_if(boolean(True))
+            fail_if(bool_constant(True))
             return
         length = self.seq_length(ref)
         last = b.sub(length, i64(1))
         with b.for_range(self.normalize_index(index, length, fail_if), last) as position:
-            following = self.load(self.cell(ref, b.add(position, i64(1))))
-            self.store(self.cell(ref, position), following)
-        self.clear(self.cell(ref, last))
+            following = self.load(self.cell_ref(ref, b.add(position, i64(1))))
+            self.store(self.cell_ref(ref, position), following)
+        self.clear(self.cell_ref(ref, last))
         self.set_seq_length(ref, last)
 
     def append_slice(self, result: PackedRef, source: PackedRef, start: Value, stop: Value) -> None:
@@ -343,8 +343,8 @@ class CollectionEmitter(SortedSlotEmitter):
             return
         with b.for_range(start, stop) as index:
             length = self.seq_length(result)
-            item = self.load(self.cell(source, index))
-            self.store(self.cell(result, length), item)
+            item = self.load(self.cell_ref(source, index))
+            self.store(self.cell_ref(result, length), item)
             self.set_seq_length(result, b.add(length, i64(1)))
 
     def _append_narrow_slice(self, result: PackedRef, source: PackedRef, start: Value, stop: Value) -> None:
@@ -353,10 +353,10 @@ class CollectionEmitter(SortedSlotEmitter):
         count = b.select(b.icmp_signed("<", start, stop), b.sub(stop, start), i64(0))
         length = b.add(self.seq_length(result), count)
 
-        def bits(elements: Value) -> Value:
+        def bit_count(elements: Value) -> Value:
             return b.mul(elements, i64(target_cells.bits))
 
-        chunk = b.lshr(self.load(source), bits(b.sub(i64(source_cells.count), stop)))
-        chunk = b.and_(chunk, b.sub(b.shl(i64(1), bits(count)), i64(1)))
-        self.store(result, b.or_(self.load(result), b.shl(chunk, bits(b.sub(i64(target_cells.count), length)))))
+        chunk = b.lshr(self.load(source), bit_count(b.sub(i64(source_cells.count), stop)))
+        chunk = b.and_(chunk, b.sub(b.shl(i64(1), bit_count(count)), i64(1)))
+        self.store(result, b.or_(self.load(result), b.shl(chunk, bit_count(b.sub(i64(target_cells.count), length)))))
         self.set_seq_length(result, length)

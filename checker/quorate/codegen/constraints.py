@@ -50,7 +50,7 @@ def _emit_check(emitter: StatementEmitter, job: Value, constraint: ir.PropertyIR
             continue
         function = _outline_condition(emitter, replace(constraint, condition=part), variable)
         index = list(b.module.functions).index(function.name)
-        code = emitter.to_code(variable.type, emitter.emit(variable))
+        code = emitter.to_packed(variable.type, emitter.emit(variable))
         # The key includes the function's index plus one, so it is never 0.
         key = b.or_(code, i64(index + 1 << WORD - _ID_BITS))
         cell = b.gep(job, b.add(emit_table_hash(b, [key], CONSTRAINT_CACHE_BITS), i64(Job.CONSTRAINT_CACHE)))

@@ -11,7 +11,7 @@ from quorate.codegen.llvm.module import I64, Value, i64
 
 
 class CoverageRecorder:
-    """Emitter of the coverage bit updates of one entry point."""
+    """Emitter of the code that records condition coverage in one generated function."""
 
     def __init__(self, builder: LLVMBuilder, plan: CoveragePlan) -> None:
         self.b, self.plan = builder, plan

@@ -36,7 +36,7 @@ from quorate.codegen.version_ranks import emit_renumbering
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import MapType, SetType
-from quorate.language.types.versions import is_unobservable
+from quorate.language.types.versions import is_unobservable_counter
 
 MAX_UNROLLED_KEYS = 12
 """The largest map key type (usually a node type) for which a step is unrolled once per key."""
@@ -45,7 +45,7 @@ MAX_UNROLLED_IR_NODES = 1500
 
 
 class EntryPointEmitter(StatementEmitter):
-    """Base class for emitters of a kernel function that takes a job."""
+    """Base class for emitters of a generated function whose only argument is a `Job` array of inputs and outputs."""
 
     def __init__(
         self, builder: LLVMBuilder, system: ir.System, layout: StateLayout, frame: EmitFrame, job: Value
@@ -146,7 +146,7 @@ class ActionEmitter(EntryPointEmitter):
             with b.region("state") as self.disabled:
                 self.emit_hoisted_guards(0)
                 self.emit_state_steps()
-            self.record_state(b.gep(live, state, I8, inbounds=False))
+            self.update_state_flags(b.gep(live, state, I8, inbounds=False))
         b.branch(self.finish)
         b.position_at_end(self.finish)
         self.store_job(Job.FIRST, self.current.get())
@@ -159,7 +159,7 @@ class ActionEmitter(EntryPointEmitter):
         self.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.filled.get())
 
-    def record_state(self, live: Value) -> None:
+    def update_state_flags(self, live: Value) -> None:
         """Update the `StateFlags` of the current state, and count the state if the action is enabled in it."""
         b = self.b
         before, bits = b.load(live, I8), b.trunc(self.state_flags.get(), I8)
@@ -174,7 +174,7 @@ class ActionEmitter(EntryPointEmitter):
 
     @contextmanager
     def each_state(self, end: Value) -> Iterator[None]:
-        """Emit the loop that advances `current` up to `end`, skipping states that the prefilter ruled out."""
+        """Emit the loop over the states to expand, skipping those in which the prefilter found the action disabled."""
         b, strip = self.b, self.load_job(Job.STRIP)
 
         def next_candidate(state: Value) -> Value:
@@ -228,7 +228,7 @@ class ActionEmitter(EntryPointEmitter):
             candidates = self.filter_domain(number, self.spill(values, i64(max_code(values))))
         loop = self.each_value(choice.domain, unroll=unroll) if candidates is None else self.each_element(candidates)
         with loop as value, self.b.region("choice") as self.disabled:
-            self.assign(choice.slot, value)
+            self.assign_local(choice.slot, value)
             self.emit_hoisted_guards(number + 1)
             self.emit_argument_loops(number + 1, queue)
 
@@ -250,13 +250,13 @@ class ActionEmitter(EntryPointEmitter):
                 message = stack.enter_context(self.each_element(candidates or network, option))
             else:
                 message = stack.enter_context(self.each_distinct_message(network, option))
-            self.assign(choice.slot, message)
+            self.assign_local(choice.slot, message)
             self.disabled = stack.enter_context(self.b.region("choice"))
             self.emit_hoisted_guards(1)
             self.emit_argument_loops(1, queue)
 
     def filter_domain(self, index: int, values: PackedRef) -> PackedRef | None:
-        """Narrow the bitset `values` of argument `index` by its domain filters; return None if none applies."""
+        """Copy the bitset `values` of argument `index`, minus what its filters exclude. Return None if none applies."""
         b, choice = self.b, self.action.choices[index]
         if choice.domain.type.cardinality < MIN_FILTER_DOMAIN:
             return None
@@ -355,7 +355,9 @@ class ActionEmitter(EntryPointEmitter):
     def has_state_changed(self) -> Value:
         """Emit a test that the successor differs from the pre-state, ignoring counters that a model cannot observe."""
         b, different = self.b, i64(0)
-        counters = [self.layout.masks(name, kind) for name, kind in self.system.variables if is_unobservable(kind)]
+        counters = [
+            self.layout.masks(name, kind) for name, kind in self.system.variables if is_unobservable_counter(kind)
+        ]
         for word in range(self.layout.words):
             delta = b.xor(b.load_at(self.new, word), b.load_at(self.old, word))
             for bits in counters:
@@ -458,11 +460,11 @@ def emit_entry_points(module: Module, system: ir.System, layout: StateLayout) ->
     expand = partial(emit_expand, module, expansions, prefilters=prefilters, last_parts=last_parts.values())
     expand(before_strip=lambda b, job: b.call(stutter, [job]))
 
-    def before_state(b: LLVMBuilder, job: Value) -> None:
+    def emit_state_prologue(b: LLVMBuilder, job: Value) -> None:
         update_orbit_size(b, job)
         b.call(stutter, [job])
 
-    expand(name="expand_canonical", strip=1, before_strip=before_state)
+    expand(name="expand_canonical", strip=1, before_strip=emit_state_prologue)
     for index, prop in enumerate(system.properties):
         if prop.kind != "step_invariant":
             plan = plans[len(system.actions) + index]

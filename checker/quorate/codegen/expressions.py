@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from quorate.codegen.collections import CollectionEmitter
 from quorate.codegen.coverage_codegen import CoverageRecorder
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal
-from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, bool_constant, i64
 from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.layout import StateLayout, is_narrow, word_count
 from quorate.codegen.speculation_safety import is_always_defined, may_overflow
@@ -74,12 +74,12 @@ class ExpressionEmitter(CollectionEmitter):
                 self.frame.slots[slot] = self.allocate(kind)
         return self.frame.slots[slot]
 
-    def assign(self, slot: int, value: Value) -> None:
+    def assign_local(self, slot: int, value: Value) -> None:
         storage = self.local_storage(slot)
         if isinstance(storage, MutableLocal):
             storage.set(value)
         elif is_narrow(storage.type):
-            self.b.store(self.to_code(storage.type, value), storage.address)
+            self.b.store(self.to_packed(storage.type, value), storage.address)
         else:
             self.store(storage, value)
 
@@ -97,7 +97,7 @@ class ExpressionEmitter(CollectionEmitter):
                 if isinstance(storage, PackedRef):
                     return storage
             case ir.Field(_, record, name):
-                return self.field(self.emit_ref(record), name)
+                return self.field_ref(self.emit_ref(record), name)
             case ir.Index(kind, container, index, site):
                 return self.element_ref(self.emit_ref(container), kind, index, site)
         return self.spill(node.type, self.emit(node))
@@ -105,11 +105,11 @@ class ExpressionEmitter(CollectionEmitter):
     def element_ref(self, container: PackedRef, kind: Type, index: ir.Expr, site: int) -> PackedRef:
         """Return a reference to `container[index]`, with a bounds check if the container is a sequence."""
         if isinstance(container.type, MapType):
-            return self.cell(container, self.rank(container.type.key_type, self.emit(index)))
+            return self.cell_ref(container, self.rank(container.type.key_type, self.emit(index)))
         position = self.normalize_index(self.emit(index), self.seq_length(container), self.fail_at(site))
         if kind.cardinality == 0 or not container.type.max_len:  # type: ignore[attr-defined]
             return self.allocate_zeroed(kind)
-        return self.cell(container, position)
+        return self.cell_ref(container, position)
 
     def emit(self, node: ir.Expr) -> Value:
         """Emit an expression and return its value in register form."""
@@ -147,14 +147,14 @@ class ExpressionEmitter(CollectionEmitter):
 
     def emit_constant(self, node: ir.Const) -> Value:
         if isinstance(node.type, BoolType):
-            return boolean(bool(node.value))
+            return bool_constant(bool(node.value))
         if node.value is None and not is_narrow(node.type):
             return self.allocate_zeroed(node.type).address
         return i64(node.value or 0)
 
     def emit_short_circuit(self, node: ir.Lazy) -> Value:
         """Emit `and` or `or` with short-circuit evaluation, since later operands may be undefined."""
-        deciding_value = boolean(node.operator == "or")
+        deciding_value = bool_constant(node.operator == "or")
         result = self.b.variable(I1, deciding_value)
         with self.b.region("lazy") as leave:
             for argument in node.arguments:
@@ -274,7 +274,7 @@ class ExpressionEmitter(CollectionEmitter):
             case UnionType(), MessageType():
                 position = source.variant_index(target.name)
                 self.fail_if(self.b.not_(self.has_tag(source, position, value)), site)
-                return self.payload(source, position, value)
+                return self.extract_message(source, position, value)
         raise TypeError(f"{source!r} to {target!r}")
 
     def _to_option(self, value: Value, source: Type, target: OptionType, site: int) -> Value:
@@ -296,7 +296,7 @@ class ExpressionEmitter(CollectionEmitter):
         values = [self.emit(value) for value in fields]
         ref = self.allocate_zeroed(kind)
         for name, value in zip(kind.fields, values, strict=True):
-            self.store(self.field(ref, name), value)
+            self.store(self.field_ref(ref, name), value)
         return self.load(ref)
 
     def emit_collection_literal(self, node: ir.Display) -> Value:
@@ -349,9 +349,9 @@ class ExpressionEmitter(CollectionEmitter):
             return
         loop = loops[0]
         with self.each_value(loop.domain) as value, self.b.region("next") as skip:
-            self.assign(loop.slot, value)
+            self.assign_local(loop.slot, value)
             for let in loop.lets:
-                self.assign(let.slot, self.emit(let.value))
+                self.assign_local(let.slot, self.emit(let.value))
             for condition in loop.conditions:
                 with self.b.if_(self.b.not_(self.emit(condition))):
                     self.b.branch(skip)
@@ -370,7 +370,7 @@ class ExpressionEmitter(CollectionEmitter):
                 return self.emit_comprehension(node)
 
     def emit_quantifier(self, node: ir.Fold) -> Value:
-        deciding_value = boolean(node.kind == "any")
+        deciding_value = bool_constant(node.kind == "any")
         result = self.b.variable(I1, self.b.not_(deciding_value))
         self.coverage.mark(node.site, 1)
         with self.b.region("known") as leave, self.nested_loops(node.loops):
@@ -391,12 +391,12 @@ class ExpressionEmitter(CollectionEmitter):
 
     def emit_min_max(self, node: ir.Fold) -> Value:
         b = self.b
-        best, has_value = b.variable(I64, i64(0)), b.variable(I1, boolean(False))
+        best, has_value = b.variable(I64, i64(0)), b.variable(I1, bool_constant(False))
         operator = OPERATORS[f"{node.kind}2"]
         with self.nested_loops(node.loops):
             value = self.emit(node.element)
             best.set(b.select(has_value.get(), operator.llvm(b, best.get(), value), value))
-            has_value.set(boolean(True))
+            has_value.set(bool_constant(True))
         if node.default is None:
             self.fail_if(b.not_(has_value.get()), node.site)
         else:
@@ -410,7 +410,7 @@ class ExpressionEmitter(CollectionEmitter):
             value = self.emit(node.element)
             if isinstance(kind, MapType):
                 key = self.emit(ir.Local(kind.key_type, node.loops[0].slot))
-                self.store(self.cell(ref, self.rank(kind.key_type, key)), value)
+                self.store(self.cell_ref(ref, self.rank(kind.key_type, key)), value)
             elif isinstance(kind, SeqType):
                 self.append(ref, value, self.fail_at(node.site))
             else:

@@ -27,7 +27,7 @@ MIN_FILTER_DOMAIN = 4
 
 @dataclass(frozen=True)
 class GuardFilter:
-    """A conjunct of the `require` at `site`, tested early. `passed` lists the `require` sites that it jumps over."""
+    """A conjunct of the `require` at `site` that is tested early, ahead of the `require` sites listed in `passed`."""
 
     condition: ir.Expr
     site: int
@@ -92,15 +92,15 @@ class _GuardScheduler:
             if isinstance(statement, ir.Assign):
                 # A reassigned local must be initialized again for each choice of arguments.
                 is_reassigned = self.assigned[statement.slot] > 1
-                level = self.step_level if is_reassigned else max(level, self.level_of(statement.value))
+                level = self.step_level if is_reassigned else max(level, self.args_needed(statement.value))
                 self.level_of_local[statement.slot] = level
                 earlier.append(_ScheduledPart(level, can_speculate(statement.value)))
                 if not is_reassigned and can_speculate(statement.value):
                     self.aliases[statement.slot] = inline_locals(statement.value, self.aliases)
             elif isinstance(statement, ir.Guard):
-                level = max(level, self.level_of(statement.condition))
+                level = max(level, self.args_needed(statement.condition))
                 for part in conjuncts(statement.condition):
-                    depth = self.level_of(part)
+                    depth = self.args_needed(part)
                     if depth < min(level, self.arity):
                         filters[depth] += _filter_if_safe(part, statement.site, [p for p in earlier if p.level > depth])
                     inlined = inline_locals(part, self.aliases)
@@ -117,7 +117,7 @@ class _GuardScheduler:
             tuple(hoisted), tuple(map(tuple, filters)), tuple(map(tuple, by_domain)), (*late, *rest), tuple(required)
         )
 
-    def level_of(self, value: ir.Expr) -> int:
+    def args_needed(self, value: ir.Expr) -> int:
         """Return the number of arguments that must be chosen before `value` can be evaluated."""
         if read_set(value) & self.changed_by_receive:
             return self.step_level
@@ -125,7 +125,7 @@ class _GuardScheduler:
         return max((self.level_of_local.get(slot, 0) for slot in slots), default=0)
 
     def derive_domain_filters(self, condition: ir.Expr, level: int) -> Iterator[tuple[int, ir.Expr]]:
-        """Yield (level, condition) for each domain filter that follows from a `condition` at `level`."""
+        """Yield (level, filter) for each test implied by `condition` that can prune an argument's values at once."""
         if not 0 < level <= self.arity or not self.is_ready_at(condition, level - 1):
             return
         yield level, condition
@@ -134,11 +134,11 @@ class _GuardScheduler:
             case ir.AllOf(NodeType() as kind) if 0 < kind.cardinality < MIN_FILTER_DOMAIN:
                 arms = (inline_locals(condition, {choice.slot: ir.Const(kind, n)}) for n in range(kind.cardinality))
                 disjunction = ir.Lazy(condition.type, "or", tuple(arms))
-                if 0 < (lower := self.level_of(disjunction)) < level and self.is_ready_at(disjunction, lower - 1):
+                if 0 < (lower := self.args_needed(disjunction)) < level and self.is_ready_at(disjunction, lower - 1):
                     yield lower, disjunction
 
     def is_ready_at(self, value: ir.Expr, index: int) -> bool:
-        """Return True if `value` can be evaluated right after argument `index` is chosen, without any later local."""
+        """Return True if `value` can be evaluated as soon as argument `index` is chosen, before further assignments."""
         slots = locals_read(value)
         argument = self.action.choices[index].slot
         computed = {slot for slot, level in self.level_of_local.items() if level > index} - {argument}
@@ -146,7 +146,7 @@ class _GuardScheduler:
 
 
 def _filter_if_safe(condition: ir.Expr, site: int, passed: list[_ScheduledPart]) -> list[GuardFilter]:
-    """Return a list with the filter for `condition`, or an empty list if it or the code that it skips could fail."""
+    """Return `[filter]` to test `condition` early, or [] if the condition or the code that it would skip can fail."""
     if not can_speculate(condition) or not all(part.is_safe for part in passed):
         return []
     return [GuardFilter(condition, site, tuple(part.site for part in passed if part.site is not None))]
@@ -161,8 +161,8 @@ def restrict_to_action(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.Pro
 
 
 def bag_limit_guard(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.Expr | None:
-    """Return a pre-state condition that is necessary for `constraint` to hold after the step, or None. It is derived
-    from a size limit on a bag that the action always adds to, which drops most steps that send a message."""
+    """Return a pre-state guard that is necessary for `constraint` to hold after `action`, or None. It is derived from a
+    size limit on a bag that the action always adds to. Such a limit drops most steps that send a message."""
     for part in takewhile(can_speculate, conjuncts(restrict_to_action(constraint, action).condition)):
         match part:
             case ir.Operate(

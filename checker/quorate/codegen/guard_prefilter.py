@@ -19,7 +19,7 @@ from quorate.codegen.expressions import EmitFrame
 from quorate.codegen.guard_hoisting import GuardFilter, GuardSchedule
 from quorate.codegen.kernel_abi import STRIP, STRIP_CELLS, Job
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
 from quorate.codegen.packing.layout import WORD, StateLayout, is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
 from quorate.codegen.speculation_safety import may_fail
@@ -77,8 +77,8 @@ def _is_cheap(condition: ir.Expr) -> bool:
 
 @dataclass(frozen=True)
 class PrefilterFunction:
-    """The emitted `function(job, out)` that evaluates the prefilters of `actions`. It writes `STRIP_CELLS` words per
-    action to `out`, with a bit set for each state, counted from `Job.STRIP`, in which the action is ruled out."""
+    """The generated `function(job, out)` that evaluates the prefilters of `actions` on the states from `Job.STRIP` on.
+    For each action it writes a bitmap of `STRIP_CELLS` words to `out`. A set bit means that the action is disabled."""
 
     function: Function
     actions: frozenset[int]
@@ -150,24 +150,24 @@ class _PrefilterEmitter(StatementEmitter):
 
     def emit_test(self, bit: Value) -> None:
         """Emit code that sets `bit` in `ruled_out` if the prefilter rejects the state."""
-        b, prefilter, passes = self.b, self.prefilter, boolean(False)
+        b, prefilter, passes = self.b, self.prefilter, bool_constant(False)
         for rank in range(1 if prefilter.argument is None else prefilter.argument.domain.type.cardinality):
             if prefilter.argument is not None:
-                self.assign(prefilter.argument.slot, self.unrank(prefilter.argument.domain.type, i64(rank)))
+                self.assign_local(prefilter.argument.slot, self.unrank(prefilter.argument.domain.type, i64(rank)))
             results = (
                 b.or_(self.emit(guard.condition), uncovered)
                 for guard, uncovered in zip(prefilter.conditions, self.uncovered, strict=True)
             )
-            passes = b.or_(passes, reduce(b.and_, results, boolean(True)))
+            passes = b.or_(passes, reduce(b.and_, results, bool_constant(True)))
         if prefilter.bag is not None:
             assert prefilter.bag.option is not None
-            slots = self.match_slots(self.emit_ref(prefilter.bag.container), prefilter.bag.option)
-            passes = b.and_(passes, reduce(b.or_, slots, boolean(False)))
+            slots = self.test_slot_types(self.emit_ref(prefilter.bag.container), prefilter.bag.option)
+            passes = b.and_(passes, reduce(b.or_, slots, bool_constant(False)))
         self.ruled_out.set(b.or_(self.ruled_out.get(), b.select(passes, i64(0), bit)))
 
 
-class PrefilterResults:
-    """Emitter of the code that refreshes and reads prefilter results in a loop over `strip` (`STRIP` or 1) states."""
+class PrefilterMaskEmitter:
+    """Emitter of the code that updates and reads the disabled-action bitmaps, `strip` (`STRIP` or 1) states at once."""
 
     def __init__(self, b: LLVMBuilder, job: Value, prefilters: PrefilterFunction, strip: int) -> None:
         self.b, self.job, self.prefilters, self.strip = b, job, prefilters, strip
@@ -175,8 +175,8 @@ class PrefilterResults:
         self.offset = b.variable(I64, i64(STRIP))
         """The offset of the current strip within the states that were last prefiltered."""
 
-    def advance(self) -> None:
-        """Move to the next strip, and rerun the prefilters if their results are used up."""
+    def advance_strip(self) -> None:
+        """Emit code that moves to the next batch of states, and reruns the prefilters if they have not covered it."""
         b = self.b
         self.offset.add(i64(self.strip))
         with b.if_(b.icmp_unsigned(">=", self.offset.get(), i64(STRIP))):
@@ -185,7 +185,7 @@ class PrefilterResults:
 
     @contextmanager
     def unless_ruled_out(self, action: int) -> Iterator[None]:
-        """Wrap an action's call: skip it for a single ruled-out state, or pass the strip's mask in `Job.RULED_OUT`."""
+        """Wrap an action's call: skip it for a single rejected state, or pass the batch's bitmap in `Job.RULED_OUT`."""
         b, mask = self.b, self.b.gep(self.ruled_out, STRIP_CELLS * action, inbounds=False)
         with b.region("tried") as skip:
             if action in self.prefilters.actions and self.strip == 1:
@@ -198,8 +198,8 @@ class PrefilterResults:
 
 
 def skip_ruled_out(b: LLVMBuilder, job: Value, strip: Value, state: Value) -> Value:
-    """Emit a skip from `state` toward the next state that is not in `Job.RULED_OUT`. `strip` is `Job.STRIP`. Looping
-    over each word's bits would run slightly faster, but make the whole compilation an eighth slower."""
+    """Emit code that advances `state` toward the next state not marked in `Job.RULED_OUT`, a bitmap that starts at
+    state `strip`. Looping over each word's bits would run slightly faster, but make compilation an eighth slower."""
     byte, bit = b.udivmod(b.and_(b.sub(state, strip), i64(STRIP - 1)), 8)
     ruled_out = b.lshr(b.load_unaligned(b.gep(b.gep(job, int(Job.RULED_OUT)), byte, I8)), bit)
     return b.add(state, b.trailing_zeros(b.or_(b.not_(ruled_out), i64(1 << WORD - 1))))

@@ -55,7 +55,7 @@ class Kernel:
         self._bind_entry_points(compile_code(quick=quick))
 
     def auxiliary_code(self, key: object, build: Callable[[], Code]) -> Code:
-        """Return additional code for this system, built once per `key` because even a cache lookup for it is slow."""
+        """Return extra compiled code for this model, memoized by `key` because even a code cache lookup is slow."""
         code: Code = self._auxiliary[key] if key in self._auxiliary else self._auxiliary.setdefault(key, build())
         return code
 

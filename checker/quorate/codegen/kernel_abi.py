@@ -64,4 +64,5 @@ class ExpansionStop(enum.IntEnum):
 
 
 class TooManyPermutations(Exception):  # noqa: N818 - a resource limit, not an error
-    """Canonicalizing a state would take more node permutations than `quorate.search.symmetry.canonical` tries."""
+    """Raised when canonicalizing a state needs more node permutations than `quorate.search.symmetry.canonical`
+    tries."""

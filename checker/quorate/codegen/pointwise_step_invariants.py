@@ -24,8 +24,8 @@ MAX_TABLE_CONDITIONS = 6
 
 
 def is_pointwise(condition: ir.Expr, index: int, precomputed: tuple[ir.Fold, ...]) -> bool:
-    """Return True if a quantifier over the keys of the map variable `index` reads only each key's own cell and the
-    `precomputed` quantifiers."""
+    """Return True if a quantifier over the keys of the map variable `index` reads only `map[key]` in each iteration. It
+    may also use the results of the `precomputed` quantifiers."""
     assert isinstance(condition, ir.Fold)
     key = condition.loops[0].slot
     todo = [condition.element, condition.loops[0].lets, condition.loops[0].conditions]
@@ -49,8 +49,9 @@ def is_pointwise(condition: ir.Expr, index: int, precomputed: tuple[ir.Fold, ...
 
 @dataclass(frozen=True)
 class CellPairTable:
-    """The (old, new) cell values of the map `variable` for which a step invariant holds. For each combination of the
-    precomputed conditions, `table` has a word of pairs, and `stutter` a bit that is set if stuttering is allowed."""
+    """A lookup table of the (old, new) entry values of the map `variable` that satisfy a step invariant. For each
+    combination of precomputed conditions, `table` has a word of allowed pairs, and `stutter` has a bit that is set if
+    stuttering is allowed."""
 
     variable: int
     kind: MapType
@@ -58,17 +59,18 @@ class CellPairTable:
     stutter: Value
 
     def load_row(self, b: LLVMBuilder, flags: Value) -> Value:
-        """Emit a load of the allowed pairs for steps from a state, given its `flags` byte from `Job.STUTTER`."""
+        """Emit a load of the bitset of allowed (old, new) pairs, selected by the pre-state's `Job.STUTTER` byte."""
         row = b.load_at(self.table, b.zext(b.lshr(flags, Value(I8, "1")), I64))
         # Checking only the changed cell is sound only if the invariant holds on the stuttering step.
         return b.select(b.trunc(flags, I1), row, i64(0))
 
     def allows_step(self, b: LLVMBuilder, key: Value, new: Value, old: Value, row: Value) -> Value:
-        """Emit a test that `row` allows a step from map bits `old` to `new` that changes only cell `key`."""
+        """Emit a test that `row` allows a step from the packed map `old` to `new` that changes only the entry at
+        `key`."""
         cells = cell_layout(self.kind)
         bits, shift = cells.bits, cells.emit_shift(b, key)
         before, after = (b.and_(b.lshr(code, shift), i64((1 << bits) - 1)) for code in (old, new))
-        return b.trunc(b.lshr(row, _pair_bit(b, bits, before, after)), I1)
+        return b.trunc(b.lshr(row, _emit_pair_index(b, bits, before, after)), I1)
 
 
 def only_written_key(action: ir.ActionIR, variable: int) -> ir.Local | None:
@@ -103,7 +105,7 @@ def emit_pair_table(
     return CellPairTable(variable, kind, table, stutter)
 
 
-def _pair_bit(b: LLVMBuilder, bits: int, before: Value, after: Value) -> Value:
+def _emit_pair_index(b: LLVMBuilder, bits: int, before: Value, after: Value) -> Value:
     """Emit the bit index of the pair (`before`, `after`) in a table row."""
     return b.or_(b.shl(before, i64(bits)), after)
 
@@ -131,7 +133,7 @@ class _PairTableFiller(ExpressionEmitter):
             b.for_range(0, values) as after,
         ):
             for ref, value in zip(self.map_refs, (after, before), strict=True):
-                first = self.cell(ref, i64(0))
+                first = self.cell_ref(ref, i64(0))
                 self.store_bits(first.address, first.shift, bits, value)
             # Clear the stutter flag for equal values, or the invariant would skip the unchanged cell.
             is_same = b.icmp_unsigned("==", before, after)
@@ -140,5 +142,5 @@ class _PairTableFiller(ExpressionEmitter):
             holds = b.icmp_unsigned("==", b.call(step, [old, new, b.trunc(flags, I8)]), i64(0))
             with b.if_(b.and_(is_same, b.not_(holds))):
                 b.store(b.and_(b.load(stutter), b.not_(b.shl(i64(1), row))), stutter)
-            pair = b.shl(b.zext(holds, I64), _pair_bit(b, bits, before, after))
+            pair = b.shl(b.zext(holds, I64), _emit_pair_index(b, bits, before, after))
             b.store_at(table, row, b.or_(b.load_at(table, row), pair))

@@ -50,7 +50,7 @@ class PropertyMemo:
     def for_property(
         cls, b: LLVMBuilder, system: ir.System, layout: StateLayout, prop: ir.PropertyIR
     ) -> PropertyMemo | None:
-        """Return the memo for a property, or None if it would not pay off."""
+        """Return a memo table for a property, or None if memoizing it would not save time."""
         masks = bits_read(prop, system, layout)
         bits = sum(map(int.bit_count, masks.values()))
         reads_few_bits = 0 < bits <= MAX_KEY_BITS and bits < sum(occupied_bits(kind) for _, kind in system.variables)

@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import reduce
 from typing import Any
 
-from quorate.codegen.collections import rank_range
+from quorate.codegen.collections import element_type_and_offset
 from quorate.codegen.coverage import CoveragePlan, condition_sites
 from quorate.codegen.coverage_codegen import CoverageRecorder
 from quorate.codegen.expressions import EmitFrame, ExpressionEmitter
@@ -86,11 +86,11 @@ class QuantifierEmitter(ExpressionEmitter):
         if not has_initializer(module, name):
             with table_initializer(module, name) as b, b.for_range(0, kind.cardinality) as index:
                 inner = ExpressionEmitter(b, self.system, self.layout, EmitFrame((), (), lambda _: None))
-                b.store_at(table, index, inner.to_code(kind, inner.unrank(kind, index)))
+                b.store_at(table, index, inner.to_packed(kind, inner.unrank(kind, index)))
         return self.from_code(kind, self.b.load_at(table, rank))
 
     def emit_comprehension(self, node: ir.Fold) -> Value:
-        """Emit a comprehension; one that only copies a bitset, or one message type of it, becomes a bit extraction."""
+        """Emit a comprehension. If it merely copies a bitset or selects one message type, copy the bits directly."""
         match node:
             case ir.Fold(
                 SetType() as kind,
@@ -104,7 +104,7 @@ class QuantifierEmitter(ExpressionEmitter):
                 and is_narrow(kind)
                 and container.type.has_bits
             ):
-                element, first = rank_range(container.type, option)
+                element, first = element_type_and_offset(container.type, option)
                 return self.load_bit_range(self.emit_ref(container), first, element.cardinality)
         return super().emit_comprehension(node)
 
@@ -120,18 +120,18 @@ class QuantifierEmitter(ExpressionEmitter):
         return b.or_(bits, b.shl(self.load_bits(b.gep(ref.address, word + 1), 0, count - low_count), i64(low_count)))
 
     def load_masked_words(self, masked: MaskedQuantifier) -> list[Value]:
-        """Load the words of the quantified bitset that its masks cover."""
+        """Load the words of a bitset that hold the elements over which a quantifier ranges."""
         ref = self.emit_ref(masked.container)
         if is_narrow(ref.type):
             return [self.load_bits(ref.address, ref.shift, width(ref.type))]
         return [self.b.load_at(ref.address, word) for word in masked.decisive[0].mask.bits]
 
     def apply_mask(self, lookup: MaskLookup, bits: list[Value], failing: list[Value]) -> list[Value]:
-        """Return the elements of `bits` that satisfy a condition; append those for which it raises to `failing`."""
+        """Filter the bitset `bits` by a condition. Elements on which the condition raises are appended to `failing`."""
         b, mask = self.b, lookup.mask
         row = i64(0)
         for key in lookup.keys:
-            row = b.add(b.mul(row, i64(max_code(key.type) + 1)), self.to_code(key.type, self.emit(key)))
+            row = b.add(b.mul(row, i64(max_code(key.type) + 1)), self.to_packed(key.type, self.emit(key)))
         start = b.mul(row, i64(len(mask.bits)))
 
         def intersect(table: Value) -> list[Value]:
@@ -142,7 +142,8 @@ class QuantifierEmitter(ExpressionEmitter):
         return intersect(self.mask_table(mask, "holds"))
 
     def mask_table(self, mask: ElementMask, outcome: str) -> Value:
-        """Return the address of a mask's "holds" or "fails" table, emitting its initializer on first use."""
+        """Return the address of the table of elements for which a condition is true ("holds") or raises ("fails"). Emit
+        the table's initializer on first use."""
         module = self.b.module
         suffix = digest(repr(mask))[:20]
         size = mask.rows * len(mask.bits)
@@ -175,12 +176,12 @@ class _MaskTableFiller(ExpressionEmitter):
             row = i64(0)
             for slot, kind in enumerate(mask.keys, 1):
                 value = self.unrank(kind, loops.enter_context(b.for_range(0, kind.cardinality)))
-                self.assign(slot, value)
-                row = b.add(b.mul(row, i64(max_code(kind) + 1)), self.to_code(kind, value))
+                self.assign_local(slot, value)
+                row = b.add(b.mul(row, i64(max_code(kind) + 1)), self.to_packed(kind, value))
             self.row = row
             self.element = loops.enter_context(b.for_range(mask.first, mask.first + mask.element.cardinality))
             self.next = loops.enter_context(b.region("next"))
-            self.assign(0, self.element_at_bit(mask.element, self.element, mask.first))
+            self.assign_local(0, self.element_at_bit(mask.element, self.element, mask.first))
             with b.if_(self.emit(mask.condition)):
                 self.set_element_bit("holds")
 

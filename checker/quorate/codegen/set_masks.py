@@ -11,7 +11,7 @@ import math
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.codegen.collections import rank_range
+from quorate.codegen.collections import element_type_and_offset
 from quorate.codegen.guard_hoisting import conjuncts
 from quorate.codegen.packing.layout import is_narrow, max_code, word_masks
 from quorate.codegen.speculation_safety import can_speculate
@@ -65,7 +65,7 @@ class ElementMask:
 
 @dataclass(frozen=True)
 class MaskLookup:
-    """A mask together with the expressions that supply its keys at one use site."""
+    """An `ElementMask` together with the expressions whose values select a row of its table."""
 
     mask: ElementMask
     keys: tuple[ir.Expr, ...]
@@ -101,7 +101,7 @@ def condition_to_mask(domain: ir.Domain, slot: int, condition: ir.Expr) -> MaskL
     """Return the mask lookup for a condition on local `slot`, which ranges over `domain`, or None if there is none."""
     element, first = domain.type, 0
     if isinstance(domain, ir.Elements):
-        element, first = rank_range(domain.container.type, domain.option)
+        element, first = element_type_and_offset(domain.container.type, domain.option)
     if not element.cardinality:
         return None
     extractor = _KeyExtractor(slot)
@@ -111,7 +111,7 @@ def condition_to_mask(domain: ir.Domain, slot: int, condition: ir.Expr) -> MaskL
 
 
 class _KeyExtractor:
-    """A rewriter that closes a condition by turning its maximal element-independent subexpressions into keys."""
+    """A rewriter that replaces a condition's largest subexpressions that ignore the set element with lookup keys."""
 
     def __init__(self, element: int) -> None:
         self.element = element
@@ -122,7 +122,7 @@ class _KeyExtractor:
         self.is_closed = True
 
     def rewrite(self, part: Any) -> Any:
-        """Return the IR subtree with its locals renumbered as in `ElementMask` and its sites removed."""
+        """Return the IR subtree without source sites, and with its locals renumbered as `ElementMask` requires."""
         if isinstance(part, tuple):
             return tuple(map(self.rewrite, part))
         if isinstance(part, ir.Loop):
@@ -168,8 +168,9 @@ class _KeyExtractor:
         return ir.Local(part.type, 1 + self.keys.index(part))
 
     def subset_test_key(self, node: ir.Fold) -> ir.Fold | None:
-        """Return the key that turns a quantifier over the element (itself a set) into a subset test, or None. The key
-        is the set of values that satisfy the body of an `all`, or that falsify the body of an `any`."""
+        """Return a set `S` that reduces a quantifier over a set-valued element to the test `element <= S` (negated for
+        `any`), or None. `S` holds the values that satisfy the body of an `all`, or that falsify the body of an
+        `any`."""
         if node.kind not in ("all", "any") or len(node.loops) != 1 or node.loops[0].lets:
             return None
         (loop,) = node.loops

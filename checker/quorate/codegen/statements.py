@@ -26,7 +26,7 @@ class StatementEmitter(QuantifierEmitter):
     def emit_statement(self, node: ir.Statement) -> None:
         match node:
             case ir.Assign(slot, value):
-                self.assign(slot, self.emit(value))
+                self.assign_local(slot, self.emit(value))
             case ir.Store(target, value):
                 # Python evaluates the right-hand side before the target's subscripts.
                 new = self.snapshot(value.type, self.emit(value))
@@ -70,7 +70,7 @@ class StatementEmitter(QuantifierEmitter):
         ref = self.variable_ref(target.variable, 0)
         for position, step in enumerate(target.path):
             if isinstance(step, str):
-                ref = self.field(ref, step)
+                ref = self.field_ref(ref, step)
             else:
                 index, site = step
                 ref = self.element_ref(ref, self._element_type(ref, target, position), index, site)
@@ -116,7 +116,7 @@ class StatementEmitter(QuantifierEmitter):
     def _emit_iteration(self, node: ir.For, value: Value) -> None:
         with self.b.region("turn") as leave:
             self.frame.labels[node.label] = leave
-            self.assign(node.slot, value)
+            self.assign_local(node.slot, value)
             self.emit_statements(node.body)
 
     # -- receiving messages
@@ -129,7 +129,7 @@ class StatementEmitter(QuantifierEmitter):
             self.discard(ref, self.wrap_message(kind.element, kind.element.options[option], message))
             if has_few_slots(kind) and kind.slots:
                 # The last slot is now free. Clearing it explicitly lets LLVM drop the overflow check of a reply.
-                self.clear(self.cell(ref, i64(kind.slots - 1)))
+                self.clear(self.cell_ref(ref, i64(kind.slots - 1)))
 
     def dequeue(self, queue: PackedRef) -> None:
         self.pop(queue, i64(0), lambda _: None)

@@ -23,7 +23,7 @@ from quorate.codegen.coverage_codegen import CoverageRecorder
 from quorate.codegen.expressions import EmitFrame
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
 from quorate.codegen.packing.layout import WORD, StateLayout, cell_layout, is_narrow, width
 from quorate.codegen.pointwise_step_invariants import CellPairTable, emit_pair_table, is_pointwise
 from quorate.codegen.speculation_safety import can_speculate
@@ -37,7 +37,7 @@ MAX_PRECOMPUTED = 7
 
 
 class StepResult(enum.IntEnum):
-    """The return value of `step_K`. A runtime error is encoded as `FAULT` plus its site."""
+    """The return value of a compiled step invariant. A runtime error is encoded as `FAULT` plus its site index."""
 
     HOLDS = 0
     VIOLATED = 1
@@ -46,8 +46,8 @@ class StepResult(enum.IntEnum):
 
 @dataclass(frozen=True)
 class EmittedStepInvariant:
-    """An emitted step invariant with its property index, the new-state bits that it reads (a mask per word), its
-    precomputed pre-state quantifiers, and its pair table if it is pointwise."""
+    """The generated function of a step invariant, and the data that lets callers skip it: the new-state bits that it
+    reads (a mask per word), its precomputed quantifiers, and any lookup table of allowed value pairs."""
 
     index: int
     function: Function
@@ -90,7 +90,8 @@ def _reads_old_state_only(fold: ir.Fold) -> bool:
 
 
 class StepInvariantEmitter(StatementEmitter):
-    """Emitter of `step_K(old, new, flags)`, which takes two state addresses and the old state's `Job.STUTTER` byte."""
+    """Emitter of `step_K(old, new, flags)`, which checks a step invariant given the addresses of both states and the
+    old state's precomputed flags (its `Job.STUTTER` byte)."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
         b, (old, new, self.flags) = begin_function(module, f"step_{number}", I64, old=POINTER, new=POINTER, flags=I8)
@@ -108,7 +109,7 @@ class StepInvariantEmitter(StatementEmitter):
         return b.function
 
     def test_flag(self, bit: int) -> Value:
-        """Emit a test of one bit of the old state's `Job.STUTTER` byte."""
+        """Emit a test of one of the flags that were precomputed for the old state (see `Job.STUTTER`)."""
         return self.b.trunc(self.b.lshr(self.flags, Value(I8, str(bit))), I1)
 
     def emit_quantifier(self, node: ir.Fold) -> Value:
@@ -119,14 +120,15 @@ class StepInvariantEmitter(StatementEmitter):
 
     @contextmanager
     def each_value(self, domain: ir.Domain, *, unroll: bool = False) -> Iterator[Value]:
-        """Emit a loop over a domain. The outermost loop, which is emitted first, may skip unchanged keys."""
+        """Emit a loop over a domain. The outermost loop, emitted first, may skip map keys whose values did not
+        change."""
         index, self.map_variable = self.map_variable, None
         with super().each_value(domain, unroll=unroll) if index is None else self._each_changed_key(index) as value:
             yield value
 
     @contextmanager
     def _each_changed_key(self, index: int) -> Iterator[Value]:
-        """Emit a loop over the map keys whose cells changed, or over all keys if the stutter flag is clear."""
+        """Emit a loop over the map keys whose values changed, or over all keys if stuttering violates the invariant."""
         b = self.b
         new, old = (self.variable_ref(index, state) for state in (0, 1))
         kind = new.type
@@ -197,7 +199,7 @@ def emit_stutter_check(
             for bit, fold in enumerate(invariant.precomputed, 1):
                 flags = b.or_(flags, b.shl(b.zext(emitter.emit(fold), I8), Value(I8, str(bit))))
             holds = b.variable(I64, i64(1))
-            always = boolean(False)
+            always = bool_constant(False)
             if invariant.table is not None:
                 bits = b.lshr(b.load(invariant.table.stutter), b.lshr(b.zext(flags, I64), i64(1)))
                 always = b.trunc(bits, I1)

@@ -42,7 +42,7 @@ def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], la
             if counter.of in version_types(kind)
         ]
         for ref in refs:
-            emitter.collect(ref)
+            emitter.collect_used_versions(ref)
         count = state_var_ref(b, layout, name, counter, state)
         emitter.store(count, emitter.renumber_counter(emitter.load(count)))
         used = emitter.used.get()
@@ -55,20 +55,20 @@ def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], la
 
 
 class _VersionRankEmitter(CollectionEmitter):
-    """Emitter of two passes over one version type: collect the versions in the bitset `used`, then rank each one."""
+    """Emitter of the code that renumbers versions: it collects those in use, then replaces each with its rank."""
 
     def __init__(self, builder: LLVMBuilder, version_type: VersionType) -> None:
         super().__init__(builder)
         self.version_type = version_type
         self.used = builder.variable(I64, i64(0))
 
-    def collect(self, ref: PackedRef) -> None:
-        self._traverse(ref, lambda v: self._mark_used(self.b.shl(i64(1), self.load(v)), v.type), writes=False)
+    def collect_used_versions(self, ref: PackedRef) -> None:
+        self._visit_versions(ref, lambda v: self._mark_used(self.b.shl(i64(1), self.load(v)), v.type), writes=False)
 
     def _mark_used(self, bits: Value, kind: Type) -> None:
-        """Add the versions in the bitset `bits` to `used`, along with those that adding an offset can produce."""
+        """Mark each version `v` in the bitset `bits` as used, and also `v + 1` to `v + kind.headroom`."""
         assert isinstance(kind, VersionType)
-        for offset in range(kind.headroom + 1):
+        for offset in range(kind.max_added_offset + 1):
             self.used.set(self.b.or_(self.used.get(), self.b.shl(bits, i64(offset))))
 
     def renumber_counter(self, counter: Value) -> Value:
@@ -84,14 +84,14 @@ class _VersionRankEmitter(CollectionEmitter):
 
     def renumber(self, ref: PackedRef) -> None:
         """Replace every version stored in `ref` with its rank."""
-        self._traverse(ref, lambda leaf: self.store(leaf, self._rank_of(self.load(leaf))), writes=True)
+        self._visit_versions(ref, lambda leaf: self.store(leaf, self._rank_of(self.load(leaf))), writes=True)
 
     def _rank_of(self, version: Value) -> Value:
         b = self.b
         below = b.sub(b.shl(i64(1), version), i64(1))
         return b.popcount(b.and_(self.used.get(), below))
 
-    def _traverse(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
+    def _visit_versions(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
         """Call `visit` on each version nested in `ref`. With `writes`, store unpacked copies back afterward."""
         kind, b = ref.type, self.b
         if self.version_type not in version_types(kind):
@@ -101,15 +101,15 @@ class _VersionRankEmitter(CollectionEmitter):
                 visit(ref)
             case RecordType():
                 for name in kind.fields:
-                    self._traverse(self.field(ref, name), visit, writes=writes)
+                    self._visit_versions(self.field_ref(ref, name), visit, writes=writes)
             case OptionType():
                 value = self.load(ref)
                 with b.if_(self.is_some(kind, value)):
                     if not is_narrow(kind):
-                        self._traverse(self.payload_ref(kind, kind.of, value), visit, writes=writes)
+                        self._visit_versions(self.payload_ref(kind, kind.of, value), visit, writes=writes)
                         return
                     inner = self.spill(kind.of, self.unwrap(kind, value))
-                    self._traverse(inner, visit, writes=writes)
+                    self._visit_versions(inner, visit, writes=writes)
                     if writes:
                         self.store(ref, self.wrap_some(kind, self.load(inner)))
             case UnionType():
@@ -117,23 +117,23 @@ class _VersionRankEmitter(CollectionEmitter):
                 for tag, option in enumerate(kind.options):
                     with b.if_(self.has_tag(kind, tag, value)):
                         if not is_narrow(kind):
-                            self._traverse(self.payload_ref(kind, option, value), visit, writes=writes)
+                            self._visit_versions(self.payload_ref(kind, option, value), visit, writes=writes)
                             continue
-                        inner = self.spill(option, self.payload(kind, tag, value))
-                        self._traverse(inner, visit, writes=writes)
+                        inner = self.spill(option, self.extract_message(kind, tag, value))
+                        self._visit_versions(inner, visit, writes=writes)
                         if writes:
                             self.store(ref, self.wrap_message(kind, option, self.load(inner)))
             case MapType():
                 with b.for_range(0, kind.key_type.cardinality) as key:
-                    self._traverse(self.cell(ref, key), visit, writes=writes)
+                    self._visit_versions(self.cell_ref(ref, key), visit, writes=writes)
             case SeqType():
                 with b.for_range(i64(0), self.seq_length(ref)) as index:
-                    self._traverse(self.cell(ref, index), visit, writes=writes)
+                    self._visit_versions(self.cell_ref(ref, index), visit, writes=writes)
             case SetType() if kind.has_bits:
                 self._visit_bitset(ref, visit, writes=writes)
             case SetType() | BagType():
                 with b.for_range(0, kind.slots) as index:
-                    self._traverse(self.cell(ref, index), visit, writes=writes)
+                    self._visit_versions(self.cell_ref(ref, index), visit, writes=writes)
 
     def _visit_bitset(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
         """Visit the versions in a bitset. With `writes`, rebuild the set, because its elements change rank."""
@@ -145,7 +145,7 @@ class _VersionRankEmitter(CollectionEmitter):
         rebuilt = self.allocate_zeroed(kind)
         with self.each_element(ref) as element:
             inner = self.spill(kind.element, element)
-            self._traverse(inner, visit, writes=writes)
+            self._visit_versions(inner, visit, writes=writes)
             if writes:
                 self.add(rebuilt, self.load(inner), lambda _: None)
         if writes:

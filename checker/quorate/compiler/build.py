@@ -47,7 +47,8 @@ class ModelBuild:
         self._exit_stack = self.space = None
 
     def retain_search(self, space: Any, close: Callable[[], None]) -> bool:
-        """Retain an exhaustive search and call `close` on exit. Return False outside a `with` block."""
+        """Keep an exhaustive search until the build's `with` block ends, then call `close`. Return False outside
+        one."""
         if self._exit_stack is None:
             return False
         self.space = space

@@ -113,7 +113,7 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
 """Hint templates for unsupported collection methods. `{s}` is the collection and `{x}` the first argument."""
 
 
-def for_function(function: Any) -> str | None:
+def hint_for_function(function: Any) -> str | None:
     """Return the hint for a built-in or standard library function, or None if there is none."""
     name = str(getattr(function, "__name__", None) or getattr(function, "name", ""))
     if getattr(builtins, name, None) is function:
@@ -121,14 +121,14 @@ def for_function(function: Any) -> str | None:
     return MODULE_HINTS.get(_top_level_module(function).lstrip("_"))
 
 
-def for_method(kind: Type, name: str, receiver: str, argument: str) -> str | None:
+def hint_for_method(kind: Type, name: str, receiver: str, argument: str) -> str | None:
     """Return the hint for a method that state collections do not support, or None if there is none."""
     kind = kind.of if isinstance(kind, OptionType) else kind
     template = METHOD_HINTS.get(type(kind), {}).get(name)
     return None if template is None else template.format(s=receiver, x=argument)
 
 
-def for_string(text: str, kind: Type | None) -> str:
+def hint_for_string(text: str, kind: Type | None) -> str:
     """Return the hint for a string that is used where a value of type `kind` (None if unknown) is expected."""
     kind = kind.of if isinstance(kind, OptionType) else kind
     if isinstance(kind, NodeType):

@@ -70,7 +70,7 @@ def signature_error(action: Action, function: SourceFunction, types: Mapping[str
 
 
 def _guess_type(parameter: ast.arg, types: Mapping[str, Type]) -> str:
-    """Suggest an argument's type: its annotation, or the only node type if their initials match."""
+    """Guess a parameter's type: its annotation, or the model's only node type if both start with the same letter."""
     annotation = "" if parameter.annotation is None else ast.unparse(parameter.annotation)
     nodes = [name for name, kind in types.items() if isinstance(kind, NodeType) and kind.name == name]
     if annotation in types:
@@ -136,7 +136,7 @@ def _initial_value_hint(model: Model, name: str) -> str | None:
 
 
 def uninitialized_errors(model: Model, inits: Sequence[tuple[SourceFunction, ir.ActionIR]]) -> Iterator[Diagnostic]:
-    """Yield errors for `init=...` variables that an `@init` method does not assign, or that have no such method."""
+    """Yield an error for each `init=...` variable that some `@init` method leaves unassigned, or if there is none."""
     deferred = [name for name in model.variables if model._declared[name].init is ...]
     if not any(action.kind == "init" for action in model.actions):
         for name in deferred:

@@ -11,7 +11,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_errors, missing_init_warnings, uninitialized_errors
 from quorate.compiler.compile_error import source_order
-from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
+from quorate.compiler.lowering.bodies import BodyLowerer, stored_variable_types
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.refinement_mapping import mapping_errors
 from quorate.compiler.source import SourceCache
@@ -26,7 +26,7 @@ from quorate.language.types import MessageType, NetworkType, loss_actions
 
 @dataclass(frozen=True)
 class _CompiledPart:
-    """The IR and diagnostics for part of a model, and the total number of sites after it was compiled."""
+    """The IR and diagnostics for part of a model, and the number of source sites registered so far."""
 
     nodes: tuple[Any, ...]
     errors: tuple[Diagnostic, ...]
@@ -51,7 +51,7 @@ class ModelCompiler:
         return self._systems[key]
 
     def _build_system(self, selected: tuple[Property, ...]) -> ir.System:
-        model, actions = self.model, self._actions
+        model, actions = self.model, self._compiled_actions
         properties, constraints = ([*map(self._compile_property, group)] for group in (selected, model.constraints()))
         compiled = [actions, *properties, *constraints]
         errors = dict.fromkeys(error for part in (*compiled, self._declarations) for error in part.errors)
@@ -65,7 +65,7 @@ class ModelCompiler:
         pairs = list(zip(selected, properties, strict=True))
         return ir.System(
             type(model).__name__,
-            packed_variables(model),
+            stored_variable_types(model),
             actions.nodes,
             tuple(part.nodes[0] for declared, part in pairs if not declared.is_temporal),
             tuple(part.nodes[0] for part in constraints),
@@ -80,7 +80,7 @@ class ModelCompiler:
         return _CompiledPart(nodes, tuple(errors), len(self._shared.sites))
 
     @functools.cached_property
-    def _actions(self) -> _CompiledPart:
+    def _compiled_actions(self) -> _CompiledPart:
         return self._collect(lambda: (*_lower_actions(self._shared, self.model.actions), *_loss_actions(self.model)))
 
     def _compile_property(self, declared: Property) -> _CompiledPart:
@@ -94,7 +94,7 @@ class ModelCompiler:
 
     @functools.cached_property
     def _declarations(self) -> _CompiledPart:
-        """A part without IR that holds the errors in declarations and `@init` methods."""
+        """The errors in declarations and `@init` methods, as a `_CompiledPart` with no IR."""
         errors = (*declaration_errors(self.model), *_init_errors(self._shared))
         return _CompiledPart((), tuple(dict.fromkeys(errors)), 0)
 
@@ -110,7 +110,7 @@ def compile_conditions(model: Model, properties: Sequence[Property]) -> ir.Syste
     compiled = tuple(_lower_condition(shared, declared, declared.predicate) for declared in properties)
     if shared.diagnostics:
         raise LoadError(f"{type(model).__name__} has errors", diagnostics=tuple(shared.diagnostics))
-    return ir.System(type(model).__name__, packed_variables(model), (), compiled, (), tuple(shared.sites))
+    return ir.System(type(model).__name__, stored_variable_types(model), (), compiled, (), tuple(shared.sites))
 
 
 def can_compile(model: Model, action: Action) -> bool:
@@ -172,7 +172,7 @@ def compile_inits(model: Model) -> ir.System:
     """Compile a valid model's `@init` methods as the actions of a system, for engines that cannot run Python."""
     shared = SharedScope(model, SourceCache())
     actions = tuple(lowered for _, lowered in _lower_inits(shared))
-    return ir.System(type(model).__name__, packed_variables(model), actions, (), (), tuple(shared.sites))
+    return ir.System(type(model).__name__, stored_variable_types(model), actions, (), (), tuple(shared.sites))
 
 
 def _receive_sources(model: Model, action: Action) -> Sequence[tuple[int | None, MessageType | None]]:
@@ -184,7 +184,7 @@ def _receive_sources(model: Model, action: Action) -> Sequence[tuple[int | None,
 
 
 def _loss_actions(model: Model) -> list[ir.ActionIR]:
-    """Return the actions that drop a message from a `loss=True` network, as receives with an empty body."""
+    """Return the actions that drop a message from a lossy network. Each receives a message and does nothing."""
     actions = []
     for step, name in loss_actions(model.variables).items():
         kind, index = model.variables[name], list(model.variables).index(name)

@@ -46,7 +46,7 @@ def canonical_type(kind: Any) -> str:
 
 @dataclass
 class DependencyClosure:
-    """The functions, objects, enum members and attribute names that one fingerprint has reached so far."""
+    """The functions, objects, enum members and attribute names found so far among a function's dependencies."""
 
     functions: list[Any]
     objects: list[Any] = field(default_factory=list)
@@ -80,10 +80,10 @@ class Fingerprinter:
                 # Enum members expose their siblings as attributes only in some Python versions.
                 is_sibling = isinstance(owner, enum.Enum) and name in type(owner).__members__
                 if not is_sibling and hasattr(owner, name):
-                    lines.append(f"{label}.{name} = {self._describe(getattr(owner, name), closure)}")
+                    lines.append(f"{label}.{name} = {self._describe_value(getattr(owner, name), closure)}")
 
     def argument_types(self, action: Action) -> list[Type]:
-        """List the types of an action's arguments in the order of its parameters, which is part of its source."""
+        """List the types of an action's arguments in signature order, because that order is part of its source."""
         return [action.arguments[name] for name in action.arg_names if name in action.arguments]
 
     def _describe_function(self, function: FunctionType, closure: DependencyClosure) -> list[str]:
@@ -95,7 +95,7 @@ class Fingerprinter:
             return []
         closure.attributes |= dict.fromkeys(node.attr for node in source.nodes if isinstance(node, ast.Attribute))
         names = [*self._resolve_names(source), *self._default_values(function)]
-        return [_dump_ast(source.tree), *(f"{name} = {self._describe(value, closure)}" for name, value in names)]
+        return [_dump_ast(source.tree), *(f"{name} = {self._describe_value(value, closure)}" for name, value in names)]
 
     def _default_values(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
         yield from (("default", value) for value in function.__defaults__ or ())
@@ -135,12 +135,12 @@ class Fingerprinter:
             if name in vars(base):
                 yield name, vars(base)[name]
 
-    def _describe(self, value: Any, closure: DependencyClosure) -> str:
-        """Describe a value that a model can read. Add functions and objects to `closure`."""
-        return self._describe_data(value, closure) + self._describe_extras(value, closure)
+    def _describe_value(self, value: Any, closure: DependencyClosure) -> str:
+        """Return the text to hash for a value, and add the functions and objects that it uses to `closure`."""
+        return self._describe_data(value, closure) + self._describe_remaining_data(value, closure)
 
     def _describe_data(self, value: Any, closure: DependencyClosure) -> str:
-        """Describe numbers, enums, types and collections, and add the functions behind a value to `closure`."""
+        """Return the text to hash for a number, enum, type or collection. Add a callable's functions to `closure`."""
         match value:
             case enum.Enum():
                 return f"{type(value).__name__}.{value.name}"
@@ -149,10 +149,11 @@ class Fingerprinter:
             case Type() | enum.EnumMeta():
                 return canonical_type(value)
             case Expression():
-                return self._describe(value.resolve(self.model.parameters_in_use), closure)
+                return self._describe_value(value.resolve(self.model.parameters_in_use), closure)
             case tuple() | list() | set() | frozenset() | dict() if value:
                 texts = [
-                    self._describe(item, closure) for item in (value.items() if isinstance(value, dict) else value)
+                    self._describe_value(item, closure)
+                    for item in (value.items() if isinstance(value, dict) else value)
                 ]
                 if isinstance(value, set | frozenset):
                     texts.sort()
@@ -162,8 +163,8 @@ class Fingerprinter:
                 closure.functions.append(function)
         return ""
 
-    def _describe_extras(self, value: Any, closure: DependencyClosure) -> str:
-        """Describe everything that `_describe_data` omits, so that no value is skipped as unknown."""
+    def _describe_remaining_data(self, value: Any, closure: DependencyClosure) -> str:
+        """Return the text to hash for whatever `_describe_data` omits, so that every value affects the fingerprint."""
         if isinstance(value, enum.Enum | enum.EnumMeta):
             # A model can read the attributes of a constant member, such as `self.mode.value`.
             members: list[Any] = list(value) if isinstance(value, enum.EnumMeta) else [value]

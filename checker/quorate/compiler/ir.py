@@ -64,9 +64,9 @@ class Index:
 
 @dataclass(frozen=True)
 class Operate:
-    """An application of an operator from `quorate.compiler.ops` to arguments of its register types.
+    """An application of an operator from `quorate.compiler.ops` to `arguments` of the operator's register types.
 
-    `site` reports operands for which it is undefined, and `overflow` a result outside the integer range.
+    Invalid operands are reported at `site`, and a result outside the integer range at `overflow`.
     """
 
     type: Type
@@ -123,7 +123,7 @@ class Display:
 
 @dataclass(frozen=True)
 class Slice:
-    """`sequence[start:stop]` with Python's clamping."""
+    """A slice `sequence[start:stop]`. As in Python, out-of-range bounds are clamped."""
 
     type: Type
     sequence: Expr
@@ -133,7 +133,7 @@ class Slice:
 
 @dataclass(frozen=True)
 class AllOf:
-    """The domain of all values of a type, in order."""
+    """An iteration domain that consists of all values of a type, in order."""
 
     type: Type
 

@@ -72,7 +72,7 @@ def inline_locals(node: Any, values: dict[int, Any]) -> Any:
 
 
 def map_children(node: Any, transform: Callable[[Any], Any], *, keep_sites: bool = True) -> Any:
-    """Copy a node, applying `transform` to each child in order. Zero its site numbers unless `keep_sites`."""
+    """Copy a node, applying `transform` to each child in order. Site indices are reset to 0 unless `keep_sites`."""
     if isinstance(node, tuple):
         return tuple(map(transform, node))
     changed = {name: transform(getattr(node, name)) for name in reversed(_child_fields(node.__class__) or ())}

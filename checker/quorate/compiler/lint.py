@@ -55,7 +55,8 @@ def lint_model(model: type[Model]) -> tuple[Diagnostic, ...]:
 
 
 def _errors_at(model: type[Model], values: Mapping[str, Constant]) -> Iterator[Diagnostic]:
-    """Yield the errors in branches that test the overridden parameters. All other code was already compiled."""
+    """Compile with the parameter `values`, and yield only the errors in branches that test those parameters. All other
+    code was already compiled."""
     try:
         compile_model(model(**values))
     except LoadError as error:
@@ -101,7 +102,7 @@ def _diagnostics_or_raise(error: LoadError) -> tuple[Diagnostic, ...]:
 def lint_warnings(model: Model, system: ir.System) -> tuple[Diagnostic, ...]:
     """Return warnings about valid but probably unintended code. `system` must include all of the model's properties."""
     general = [*missing_init_warnings(model), *_lint_variables(model, system), *_lint_decorators(model)]
-    per_action = [*_lint_dead_guards(model, system), *_lint_late_guards(model, system)]
+    per_action = [*_lint_dead_guards(model, system), *_lint_guards_after_writes(model, system)]
     per_action += no_op_warnings(model, system).values()
     return tuple(sorted(dict.fromkeys([*general, *per_action]), key=source_order))
 
@@ -209,7 +210,7 @@ def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
     return warnings
 
 
-def _lint_late_guards(model: Model, system: ir.System) -> Iterator[Diagnostic]:
+def _lint_guards_after_writes(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about each `require` that reads a variable that the same step has already written."""
     names = list(model.variables)
     for action in system.actions:

@@ -27,7 +27,7 @@ def unsatisfiable_guards(model: Model, action: ir.ActionIR) -> Iterator[ir.Guard
     )
 
 
-def is_switched_off(model: Model, action: ir.ActionIR) -> bool:
+def is_disabled_by_constant(model: Model, action: ir.ActionIR) -> bool:
     """Return whether a constant, such as a parameter, disables an action."""
     return not any(unsatisfiable_guards(model, action)) and any(
         _static_truth(guard.condition, None) is False for guard in _leading_guards(action.body)
@@ -74,8 +74,8 @@ def _leading_guards(body: tuple[ir.Statement, ...]) -> Iterator[ir.Guard]:
 def _static_truth(condition: ir.Expr, parametric: frozenset[int] | None) -> bool | None:
     """Return a condition's value if it is provably the same in every state, or else None.
 
-    Constants and `parametric` variables count as unknown, unless `parametric` is None, which fixes the current
-    parameters.
+    If `parametric` is None, assume the current parameter values. Otherwise treat constants, and the ranges of the
+    variables in `parametric`, as unknown.
     """
     match condition:
         case ir.Const(_, bool(value)):

@@ -36,7 +36,7 @@ class Operator:
 
 
 def _lift_monotone(function: Callable[[int, int], int]) -> Callable[[Interval, Interval], Interval]:
-    """Lift a function that is monotone in each argument to intervals, by evaluating it at the four corners."""
+    """Extend a function that is monotone in each argument to intervals, by evaluating it at the four endpoint pairs."""
 
     def interval(x: Interval, y: Interval) -> Interval:
         values = [function(a, b) for a in x for b in y]
@@ -103,12 +103,12 @@ def _emit_max(b: Any, x: Any, y: Any) -> Any:
 
 
 def _emit_shift_left(b: Any, x: Any, y: Any) -> Any:
-    """Emit a left shift, clamped to 63 because LLVM leaves more undefined. Any nonzero operand overflows by then."""
+    """Emit a left shift by at most 63: LLVM leaves larger counts undefined, and any nonzero value overflows by 63."""
     return b.shl(x, _emit_min(b, y, b.i64(63)))
 
 
 def _emit_shift_right(b: Any, x: Any, y: Any) -> Any:
-    """Emit a right shift, clamped to 63 because LLVM leaves more undefined. Only the sign remains by then."""
+    """Emit a right shift by at most 63: LLVM leaves larger counts undefined, and they would give the same result."""
     return b.ashr(x, _emit_min(b, y, b.i64(63)))
 
 
@@ -137,7 +137,7 @@ def _mod_term(t: Any, x: Any, y: Any) -> Any:
 
 
 def _shift_left_term(t: Any, x: Any, y: Any) -> Any:
-    """Build the z3 term for a left shift, clamped to 63, by which any nonzero operand is out of range."""
+    """Build the z3 term for a left shift. The count is capped at 63, which already overflows any nonzero value."""
     return x << t.choose(y > t.number(63), t.number(63), y)
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_span
-from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
+from quorate.compiler.lowering.bodies import BodyLowerer, stored_variable_types
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError, Span
@@ -56,9 +56,9 @@ class CompiledMapping:
 def compile_mapping(
     model: Model, mapping: Callable[..., Any] | None, abstract: Mapping[str, Type], span: Span | None
 ) -> CompiledMapping:
-    """Compile a mapping whose last statement returns a dict of the `abstract` variables.
+    """Compile a refinement mapping, a function that ends by returning a dict of the `abstract` variables.
 
-    If `mapping` is None, match variables by name. Raise LoadError for errors in the mapping, or at `span` without one.
+    If `mapping` is None, match variables by name and report errors at `span`. Raise LoadError for any error.
     """
     sources = SourceCache()
     if any(map(version_types, abstract.values())):
@@ -106,7 +106,7 @@ def compile_mapping(
         count = len(shared.diagnostics)
         message = f"{template.__name__} has {count} error{'s' * (count > 1)}"
         raise LoadError(message, diagnostics=tuple(shared.diagnostics))
-    system = ir.System(type(model).__name__, packed_variables(extended), (lowered,), (), (), tuple(shared.sites))
+    system = ir.System(type(model).__name__, stored_variable_types(extended), (lowered,), (), (), tuple(shared.sites))
     return CompiledMapping(system, copied)
 
 
@@ -133,7 +133,7 @@ def _check_mapping_keys(
 
 
 def _identity_template() -> None:
-    """Supply the globals and file name for the generated identity mapping, which has no source."""
+    """An empty function that lends its globals and file name to the generated identity mapping, which has no source."""
 
 
 def _store_statements(owner: str, values: Mapping[str, ast.expr], location: ast.AST) -> list[ast.stmt]:

@@ -45,7 +45,7 @@ class SourceFunction:
         return {name: value for name, value in (self.code.__kwdefaults__ or {}).items() if name in self.keyword_only}
 
     @property
-    def variadic(self) -> list[str]:
+    def variadic_parameters(self) -> list[str]:
         """The names of the `*args` and `**kwargs` parameters."""
         return [argument.arg for argument in (self.tree.args.vararg, self.tree.args.kwarg) if argument is not None]
 
@@ -142,14 +142,14 @@ class SourceCache:
                 f"the source of {code.__name__} cannot be found in {path}",
                 hint="define the model in a .py file or a notebook: Quorate compiles it from source",
             )
-        if _is_unrewritten(code) and not _is_same_code(code.__code__, source.code_objects[line, code.__name__]):
-            self._check_mismatch(code, source, line)
+        if _is_compiled_verbatim(code) and not _is_same_code(code.__code__, source.code_objects[line, code.__name__]):
+            self._check_bytecode_mismatch(code, source, line)
         return SourceFunction(code, tree, path)
 
     @staticmethod
-    def _check_mismatch(function: types.FunctionType, source: ParsedSource, line: int) -> None:
-        """Raise LoadError if a bytecode mismatch is due to an edit or to stripped asserts. Stripped docstrings are
-        fine."""
+    def _check_bytecode_mismatch(function: types.FunctionType, source: ParsedSource, line: int) -> None:
+        """Raise LoadError if a function's bytecode differs from its source because the file was edited or asserts were
+        stripped. Stripped docstrings are allowed."""
         name, optimize = function.__name__, sys.flags.optimize
         if not _is_same_code(function.__code__, source.compile_code_objects(optimize)[line, name]):
             raise LoadError(
@@ -194,7 +194,7 @@ def _is_cached_file(path: str) -> bool:
     return entry is not None and len(entry) > 1 and entry[1] is not None
 
 
-def _is_unrewritten(function: types.FunctionType) -> bool:
+def _is_compiled_verbatim(function: types.FunctionType) -> bool:
     """Return whether a function was compiled from its source unchanged. pytest, for example, rewrites test modules."""
     module = sys.modules.get(function.__module__)
     spec = getattr(module, "__spec__", None)

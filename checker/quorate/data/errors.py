@@ -162,7 +162,7 @@ class LoadError(QuorateError):
 
 
 class DeclarationError(TypeError):
-    """An invalid declaration in the class body of a model. It becomes a diagnostic with the same `code` and `hint`."""
+    """An invalid declaration in a model's class body. It is reported as a diagnostic with this `code` and `hint`."""
 
     def __init__(self, code: str, message: str, hint: str | None = None) -> None:
         super().__init__(message)

@@ -19,9 +19,9 @@ from quorate.data.verdict import Cut, FairAction, HoldsWithinBounds, Inconclusiv
 
 @dataclass(frozen=True)
 class CannotFail:
-    """The mark of a vacuous invariant: every type-correct state satisfies it at the checked parameter values.
+    """A finding that an invariant is vacuous: every type-correct state satisfies it at the checked parameter values.
 
-    `unless` has parameters, each with its value raised by one, at which some type-correct state violates it.
+    `unless` lists the parameter values, each one higher than checked, at which the invariant could fail.
     """
 
     unless: tuple[tuple[str, int], ...] = ()
@@ -132,12 +132,13 @@ class Covered:
     @property
     def suspicion(self) -> str | None:
         """A description of the coverage gap, such as "never true", or None."""
-        return coverage_warnings.describe_coverage(self.kind, was_true=self.was_true, was_false=self.was_false)
+        return coverage_warnings.describe_coverage_gap(self.kind, was_true=self.was_true, was_false=self.was_false)
 
 
 @dataclass(frozen=True)
 class Growth:
-    """The number of distinct `values` of a variable in samples of `states` states at several 1-based BFS `depths`."""
+    """The growth of one variable with search depth. At each of the 1-based BFS `depths`, a sample of `states` states
+    had `values` distinct values of the variable."""
 
     variable: str
     depths: tuple[int, ...]
@@ -346,7 +347,7 @@ class PossibleFailure:
 
 @dataclass(frozen=True)
 class SkippedProperty:
-    """A property of a kind that `prove` does not decide: liveness, refinement or reachability."""
+    """A liveness, refinement or reachability property, which `prove` skips because it cannot decide it."""
 
     name: str
     kind: str
@@ -390,7 +391,7 @@ class ProofResult(Renderable):
     @property
     def missing(self) -> tuple[str, ...]:
         """Descriptions of the parameterized proof obligations that z3 did not prove."""
-        return tuple(map(parameterized.describe_gap, self.gaps))
+        return tuple(map(parameterized.describe_proof_gap, self.gaps))
 
     @property
     def exit_code(self) -> Exit:

@@ -147,7 +147,7 @@ class Trace(Renderable, Sequence["Step"]):
         return StepData(fault.action, fault.arguments, self.steps[-1].state, node=node, title=fault.title)
 
     def returns(self) -> bool:
-        """Return whether the last step leads back to the state at which the loop starts."""
+        """Return True if the trace is a lasso whose last step leads back to the first state of its loop."""
         last = len(self.steps) - 1
         if self.loop is None or self.loop >= last:
             return False

@@ -111,8 +111,8 @@ def to_python(data: Any) -> Any:
 
 
 def message_fields(message: Mapping[str, Any], names: Set[str]) -> Mapping[str, Any]:
-    """Return a user-supplied message's fields, which are nested under "value" or next to "tag". `names` are the
-    declared field names, which may include `value`."""
+    """Return the fields of a user-supplied message, given either nested under "value" or next to "tag". The declared
+    field `names` disambiguate a field that is itself called "value"."""
     nested = message.get("value")
     is_data_form = message.keys() == {"tag", "value"}
     if isinstance(nested, Mapping) and ("value" not in names or (is_data_form and nested.keys() <= names)):

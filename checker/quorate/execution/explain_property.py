@@ -18,7 +18,7 @@ from typing import Any
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.data.trace import VIOLATED_HEADING, StatePath, Trace
-from quorate.execution.expression_text import SourcePrinter, as_operand, loop_variables
+from quorate.execution.expression_text import SourcePrinter, loop_variables, parenthesize_operand
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
 from quorate.language.actions import ActionDeclaration
@@ -69,7 +69,7 @@ class Reason:
         return tuple(dict.fromkeys((*self.reads, *(location for part in self.parts for location in part.places()))))
 
     def in_short(self) -> str:
-        """Return the condition without its bindings or parts, for use as an operand."""
+        """Format only this condition, without quantifier bindings or sub-explanations, to embed in a larger one."""
         if self.whole or self.parts:
             return self.whole or self.text
         return self.text if self.remark in BOOLEAN_REMARKS else self._with_remark()
@@ -100,7 +100,7 @@ class Reason:
 
     def negated(self) -> Reason:
         """Return the explanation of the negated expression."""
-        source = self.whole and f"not {as_operand(self.whole, _NOT)}"
+        source = self.whole and f"not {parenthesize_operand(self.whole, _NOT)}"
         if self.bindings:
             return replace(self, parts=tuple(part.negated() for part in self.parts), whole=source)
         if self.denied:
@@ -113,7 +113,7 @@ class Reason:
         if self.whole:
             old, new = (NONE_TRUE, ALL_TRUE) if remark.startswith(NONE_TRUE) else (ALL_TRUE, NONE_TRUE)
             remark = new + remark.removeprefix(old)
-        return replace(self, text=f"not {as_operand(self.text, _NOT)}", remark=remark, whole=source)
+        return replace(self, text=f"not {parenthesize_operand(self.text, _NOT)}", remark=remark, whole=source)
 
     def _with_remark(self) -> str:
         return f"{self.text} ({self.remark})" if self.remark else self.text
@@ -151,7 +151,7 @@ def explain_expression(expression: StateExpression, state: State) -> Reason:
     [statement] = function.tree.body
     assert isinstance(statement, ast.Return)
     assert statement.value is not None
-    env = {**expression.function.__globals__, **expression.bindings(state)}
+    env = {**expression.function.__globals__, **expression.evaluation_scope(state)}
     return Explainer().explain(statement.value, env, SourcePrinter(function.path, {}))
 
 
@@ -164,7 +164,7 @@ class Explainer:
     def explain_function(
         self, function: SourceFunction, names: Mapping[str, Any], printer: SourcePrinter
     ) -> Reason | None:
-        """Explain a function's return value, or return None if its body does more than select a value."""
+        """Explain a function's return value, or return None if its body raises or does more than select a value."""
         code = function.code
         cells = zip(code.__code__.co_freevars, code.__closure__ or (), strict=True)
         env = {**code.__globals__, **{name: cell.cell_contents for name, cell in cells}, **names}
@@ -198,13 +198,13 @@ class Explainer:
         return eval(compile(expression, "<property>", "eval"), env)  # trusted: the model's own source
 
     def short_circuits(self, node: ast.expr, env: dict[str, Any], stop_value: bool) -> bool:
-        """Return True if an operand ends its `and`, `or`, `all` or `any`, by having `stop_value` or by raising."""
+        """Return True if an operand stops its `and`, `or`, `all` or `any`: it equals `stop_value` or raises."""
         result = self.try_eval(node, env)
         return isinstance(result, EvalFailure) or bool(result) == stop_value
 
     def explain(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain the value of an expression, and record the state locations that it reads."""
-        result = self._dispatch(node, env, printer)
+        result = self._explain_by_node_type(node, env, printer)
         return result if result.places() else replace(result, reads=tuple(self.find_reads(node, env, printer)))
 
     def find_reads(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
@@ -213,13 +213,13 @@ class Explainer:
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
             # A method call reads its receiver.
             parts = [node.func.value, *node.args, *node.keywords]
-        elif location := self.location(node, env, printer):
+        elif location := self.state_location(node, env, printer):
             yield location
             parts = [child.slice for child in ast.walk(node) if isinstance(child, ast.Subscript)]
         for part in parts:
             yield from self.find_reads(part, env, printer)
 
-    def location(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
+    def state_location(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
         """Return the state location that an expression denotes, or an empty tuple if it denotes none."""
         match node:
             case ast.Name(id=name):
@@ -227,14 +227,14 @@ class Explainer:
             case ast.Attribute(value=ast.Name(id=name), attr=attribute) if isinstance(env.get(name), Model):
                 return (attribute,) if attribute in env[name].variables else ()
             case ast.Attribute(value=inner, attr=attribute):
-                base = self.location(inner, env, printer)
+                base = self.state_location(inner, env, printer)
                 return (*base, attribute) if base else ()
             case ast.Subscript(value=inner, slice=index):
-                base, key = self.location(inner, env, printer), self.try_eval(index, env)
+                base, key = self.state_location(inner, env, printer), self.try_eval(index, env)
                 return (*base, show_value(key)) if base and not isinstance(key, EvalFailure) else base
         return ()
 
-    def _dispatch(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
+    def _explain_by_node_type(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         match node:
             case ast.BoolOp():
                 return self.explain_bool_op(node, env, printer)
@@ -274,7 +274,7 @@ class Explainer:
         if self.try_eval(opposite, env) is self.try_eval(node, env):
             # Sets are only partially ordered: `not a <= b` does not imply `a > b`.
             return self.explain(node, env, printer).negated()
-        sides = [as_operand(printer.format(side), node) for side in (node.left, *node.comparators)]
+        sides = [parenthesize_operand(printer.format(side), node) for side in (node.left, *node.comparators)]
         text = ast.unparse(ast.Compare(_NAME, [operator()], [_NAME]))[1:-1].join(sides)
         return Reason(text, self.describe_operands(opposite, env, printer))
 
@@ -286,7 +286,7 @@ class Explainer:
         is_query = printer.format(node.elt) == source
         call = source if is_query else call
         try:
-            for binding in self.bindings(node.generators, env):
+            for binding in self.iter_bindings(node.generators, env):
                 inner = {**env, **binding}
                 if self.short_circuits(node.elt, inner, name == "any"):
                     shown = {key: show_value(value) for key, value in binding.items()}
@@ -298,12 +298,14 @@ class Explainer:
             return Reason(source, _describe_result(name == "all"))
         remark, printer = NONE_TRUE if name == "any" else ALL_TRUE, printer.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
-        filters = [as_operand(printer.format(test), _NOT) for generator in node.generators for test in generator.ifs]
+        filters = [
+            parenthesize_operand(printer.format(test), _NOT) for generator in node.generators for test in generator.ifs
+        ]
         where = f" where {' and '.join(filters)}" if filters else ""
         return Reason(printer.format(node.elt), f"{remark} of {names}{where}", whole=call)
 
-    def bindings(self, generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:
-        """Yield, in order, the bindings of nested generators that pass their filters. Exceptions propagate."""
+    def iter_bindings(self, generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:
+        """Yield the loop variable bindings of a comprehension that pass its `if` filters. Exceptions propagate."""
         if not generators:
             yield {}
             return
@@ -312,7 +314,7 @@ class Explainer:
             binding = _bind_target(first.target, value)
             inner = {**env, **binding}
             if all(self.evaluate(condition, inner) for condition in first.ifs):
-                for remaining in self.bindings(rest, inner):
+                for remaining in self.iter_bindings(rest, inner):
                     yield {**binding, **remaining}
 
     def describe_operands(self, node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> str:
@@ -368,7 +370,7 @@ class Explainer:
         for parameter, argument in zip(parameters, node.args, strict=False):
             names[parameter] = self.try_eval(argument, env)
             arguments[parameter] = printer.format(argument)
-            locations[parameter] = self.location(argument, env, printer)
+            locations[parameter] = self.state_location(argument, env, printer)
         self.depth += 1
         try:
             return self.explain_function(function, names, SourcePrinter(function.path, arguments, locations))

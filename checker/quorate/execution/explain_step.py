@@ -15,10 +15,10 @@ from quorate.data.trace import Fault
 from quorate.execution.explain_property import EvalFailure, Explainer, Reason, show_value
 from quorate.execution.expression_text import SourcePrinter
 from quorate.execution.missing_guard_hints import with_hint
-from quorate.execution.partial_state_match import mismatches
+from quorate.execution.partial_state_match import mismatched_names
 from quorate.execution.step_patterns import parse_step_patterns, resolve_step
 from quorate.language.actions import Action, StepDisabled, StepPruned
-from quorate.language.display_hints import title_of
+from quorate.language.display_hints import recorded_step_title
 from quorate.language.model import Model, as_model_instance, iter_initial_states
 from quorate.language.processes.declarations import Process
 from quorate.language.runtime_errors import exception_span, fault_from_exception
@@ -54,7 +54,7 @@ def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], bef
         return Attempt(action.name, shown, blocked=reason, span=exception_span(stop), cut=isinstance(stop, StepPruned))
     except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
         fault = explain_error(error, action.name, model.arguments_data(action, arguments))
-        fault = with_hint(dataclasses.replace(fault, title=title_of(working)), model)
+        fault = with_hint(dataclasses.replace(fault, title=recorded_step_title(working)), model)
         return Attempt(action.name, shown, fault=fault)
     return Attempt(action.name, shown, state=model._make_state(working._working))
 
@@ -87,7 +87,7 @@ def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
     attempts, seen = [], []
     for arguments, before in model.choices(action, state):
         seen.append(f"{action.name}({', '.join(f'{key}={show_value(value)}' for key, value in arguments.items())})")
-        if not any(mismatches({key: value_to_data(value) for key, value in arguments.items()}, pattern)):
+        if not any(mismatched_names({key: value_to_data(value) for key, value in arguments.items()}, pattern)):
             attempts.append(attempt_step(model, action, arguments, before))
     if not attempts:
         no_message = action.message is not None and not seen
@@ -133,15 +133,15 @@ def _node_at(span: Span, kind: type[ast.Call | ast.stmt]) -> ast.Call | ast.stmt
     except SyntaxError:
         return None
     start, end = (span.line, span.column), (span.end_line, span.end_column)
-    covering = [node for node in nodes if _start(node) <= start and end <= _end(node)]
+    covering = [node for node in nodes if _start_pos(node) <= start and end <= _end_pos(node)]
     return covering[-1] if covering else None
 
 
-def _start(node: Any) -> tuple[int, int]:
+def _start_pos(node: Any) -> tuple[int, int]:
     return node.lineno, node.col_offset
 
 
-def _end(node: Any) -> tuple[int, int]:
+def _end_pos(node: Any) -> tuple[int, int]:
     return node.end_lineno, node.end_col_offset
 
 
@@ -158,7 +158,7 @@ def _explain_guard(stop: BaseException) -> Reason | None:
 
 
 def _explain_blocked_process(frame: types.FrameType) -> Reason | None:
-    """Explain why a process cannot resume at a `yield`: it is at another one, or the message is for another process."""
+    """Explain why a process cannot resume: it waits at a different `yield`, or the message is not addressed to it."""
     code = frame.f_code
     args = [frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]]
     model = next(iter(args), None)
@@ -174,12 +174,14 @@ def _explain_blocked_process(frame: types.FrameType) -> Reason | None:
 
 
 def _inlined_values(frame: types.FrameType, span: Span) -> dict[str, str]:
-    """Return the short values to print in place of arguments and enclosing loop variables, other than the model. Other
-    locals keep their names, because `None is not None` would explain nothing."""
+    """Return the short values that an explanation prints in place of argument and loop variable names.
+
+    The model and other locals keep their names, because `None is not None` would explain nothing.
+    """
     code = frame.f_code
     names = {*code.co_varnames[: code.co_argcount]}
     for node in parse_file(span.path).nodes_by_type[ast.stmt]:
-        if isinstance(node, ast.For) and _start(node) <= (span.line, span.column) < _end(node):
+        if isinstance(node, ast.For) and _start_pos(node) <= (span.line, span.column) < _end_pos(node):
             names.update(part.id for part in ast.walk(node.target) if isinstance(part, ast.Name))
     return {
         name: show_value(value)

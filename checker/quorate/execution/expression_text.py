@@ -31,7 +31,7 @@ class SourcePrinter:
         return SourcePrinter(self.path, {**self.names, **names}, locations)
 
     def without(self, names: set[str]) -> SourcePrinter:
-        """Return a copy that no longer substitutes these names, because they were rebound."""
+        """Return a copy of the printer that no longer substitutes the given names, because they were rebound."""
         texts = {name: text for name, text in self.names.items() if name not in names}
         return SourcePrinter(self.path, texts, {name: loc for name, loc in self.locations.items() if name not in names})
 
@@ -39,18 +39,18 @@ class SourcePrinter:
         """Return the source of an expression on one line, with the substitutions applied."""
         if getattr(node, "is_sourceless", False):
             return re.sub(r"(?<![\w.])\w+", lambda name: self.names.get(name[0], name[0]), ast.unparse(node))
-        lines = [linecache.getline(self.path, number).encode() for number in range(node.lineno, _end(node)[0] + 1)]
+        lines = [linecache.getline(self.path, number).encode() for number in range(node.lineno, _end_pos(node)[0] + 1)]
         pieces, (line, column) = [], (node.lineno, node.col_offset)
         for part, text in sorted(self._substitutions(node), key=lambda pair: (pair[0].lineno, pair[0].col_offset)):
             pieces += [_source_between(lines, node.lineno, (line, column), (part.lineno, part.col_offset)), text]
-            line, column = _end(part)
-        pieces.append(_source_between(lines, node.lineno, (line, column), _end(node)))
+            line, column = _end_pos(part)
+        pieces.append(_source_between(lines, node.lineno, (line, column), _end_pos(node)))
         return " ".join("".join(pieces).split()).replace("( ", "(").replace(" )", ")")
 
     def _substitutions(self, node: ast.AST, parent: ast.AST | None = None) -> Iterator[tuple[ast.expr, str]]:
         if isinstance(node, ast.Name) and node.id in self.names:
             text = self.names[node.id]
-            yield node, text if parent is None else as_operand(text, parent)
+            yield node, text if parent is None else parenthesize_operand(text, parent)
         elif isinstance(node, ast.GeneratorExp | ast.ListComp | ast.SetComp):
             # Only the first iterable is evaluated outside the scope of the loop variables.
             first, *rest = node.generators
@@ -65,7 +65,7 @@ class SourcePrinter:
                 yield from self._substitutions(child, node)
 
 
-def _end(node: ast.expr) -> tuple[int, int]:
+def _end_pos(node: ast.expr) -> tuple[int, int]:
     return node.end_lineno or node.lineno, node.end_col_offset or node.col_offset
 
 
@@ -93,7 +93,7 @@ def _precedence(node: ast.AST) -> int:
     return PRECEDENCE.index(type(operator)) if type(operator) in PRECEDENCE else len(PRECEDENCE)
 
 
-def as_operand(text: str, operator: ast.AST) -> str:
+def parenthesize_operand(text: str, operator: ast.AST) -> str:
     """Parenthesize an expression if it would otherwise change its meaning as an operand of `operator`."""
     outer = _precedence(operator)
     try:

@@ -14,7 +14,7 @@ from quorate.execution.explain_property import Reason, explain_property
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.properties.ltl import LassoValuation, is_refuted
+from quorate.language.properties.ltl import LassoEvaluator, is_refuted_by_prefix
 from quorate.language.state import State, Transition
 
 
@@ -31,7 +31,7 @@ class LassoVerdict:
         self.formula = prop.of_runs
         self.views = [model.at(state) for state in (*states[:loop], *loop_states(states, loop))]
         values = {atom: [bool(atom(view)) for view in self.views] for atom in prop.conditions}
-        self.valuation = LassoValuation(values, len(self.views), loop)
+        self.valuation = LassoEvaluator(values, len(self.views), loop)
 
     @property
     def is_violated(self) -> bool:
@@ -40,11 +40,11 @@ class LassoVerdict:
     @property
     def is_bad_prefix(self) -> bool:
         """True if these states violate the property regardless of how the execution continues."""
-        return is_refuted(self.formula, self.valuation.atom_values, self.valuation.size)
+        return is_refuted_by_prefix(self.formula, self.valuation.atom_values, self.valuation.size)
 
     def explain(self) -> Reason:
         """Explain the condition that violates the property, in the state where it does so."""
-        condition, position = self.valuation.blame(self.formula)
+        condition, position = self.valuation.blame_atom(self.formula)
         reason = explain_property(Property("invariant", condition), self.views[position])
         reason = reason or Reason(condition.__name__)
         if self.valuation.atom_values[condition][position]:
@@ -58,13 +58,13 @@ def _may_change_state(step: Transition, state: State) -> bool:
     return step.cut or (step.state is not None and not step.state._is_identical(state))
 
 
-def changing_steps(model: Model, state: State) -> Iterator[Transition]:
-    """Yield the transitions from a state that count as enabled for fairness."""
+def non_stuttering_steps(model: Model, state: State) -> Iterator[Transition]:
+    """Yield the transitions that may change a state. Only these count as enabled for fairness."""
     return (step for step in model.transitions(state) if _may_change_state(step, state))
 
 
-def steps_along(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:
-    """Yield every non-stuttering transition between two consecutive states that matches the pattern for that step."""
+def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:
+    """Yield the non-stuttering transitions that connect consecutive `states` and match the corresponding pattern."""
     for (old, new), pattern in zip(pairwise(states), patterns, strict=False):
         steps = matching_steps(model, old, pattern)
         yield from (step for step in steps if step.state == new and _may_change_state(step, old))
@@ -75,15 +75,15 @@ def find_starved_action(model: Model, states: Sequence[State], loop: int, taken:
     every transition that the loop may have taken."""
     actions = {action.name: action for action in model.actions if action.kind != "init"}
 
-    def groups_of(steps: Iterable[Transition]) -> set[_FairnessKey]:
+    def fairness_keys(steps: Iterable[Transition]) -> set[_FairnessKey]:
         return {
             _FairnessKey(action.fair_as or action.name, action.fair, tuple(map(step.arguments.get, action.fair_per)))
             for step in steps
-            if (action := actions.get(step.action)) and action.fair and action.is_fair(model, step.arguments)
+            if (action := actions.get(step.action)) and action.fair and action.is_step_fair(model, step.arguments)
         }
 
-    executed = groups_of(taken)
-    enabled = [groups_of(changing_steps(model, state)) for state in loop_states(states, loop)]
+    executed = fairness_keys(taken)
+    enabled = [fairness_keys(non_stuttering_steps(model, state)) for state in loop_states(states, loop)]
     for pending in sorted(set().union(*enabled) - executed, key=str):
         if pending.strength == "strong" or all(pending in groups for groups in enabled):
             return pending.name
@@ -91,7 +91,7 @@ def find_starved_action(model: Model, states: Sequence[State], loop: int, taken:
 
 
 class _FairnessKey(NamedTuple):
-    """One fairness constraint: a group of actions, with the values of the arguments that it is declared per."""
+    """The identity of a fairness constraint: its action group, its strength and its `fair_per` argument values."""
 
     name: str
     strength: str

@@ -11,7 +11,7 @@ from quorate.data.trace import Data
 from quorate.data.trace_values import FieldDict, message_fields, to_python
 
 
-def mismatches(data: Mapping[str, Data], observed: Mapping[str, Any]) -> Iterator[str]:
+def mismatched_names(data: Mapping[str, Data], observed: Mapping[str, Any]) -> Iterator[str]:
     """Yield the names in `observed` whose values do not match `data`. Names that it omits may have any value.
 
     `data` is in data form (see `quorate.data.trace`). `observed` is in data form or plain JSON. In JSON, a map, record
@@ -30,16 +30,16 @@ def partially_matches(data: Data, observed: Any) -> bool:
         case {"#map": list(pairs), **rest} if not rest:
             entries = {str(key): value for key, value in pairs}
             return isinstance(observed, Mapping) and not any(
-                mismatches(entries, {str(key): value for key, value in observed.items()})
+                mismatched_names(entries, {str(key): value for key, value in observed.items()})
             )
         case {"#set": list(items), **rest} | {"#bag": list(items), **rest} if not rest:
             return isinstance(observed, list | tuple | set | frozenset) and _match_unordered(items, list(observed))
         case {"tag": str(tag), "value": dict(fields), **rest} if not rest:
             if not isinstance(observed, Mapping) or observed.get("tag", tag) != tag:
                 return False
-            return not any(mismatches(fields, message_fields(observed, fields.keys())))
+            return not any(mismatched_names(fields, message_fields(observed, fields.keys())))
         case dict():
-            return isinstance(observed, Mapping) and not any(mismatches(data, observed))
+            return isinstance(observed, Mapping) and not any(mismatched_names(data, observed))
         case list():
             same_size = isinstance(observed, list | tuple) and len(data) == len(observed)
             return same_size and all(partially_matches(item, seen) for item, seen in zip(data, observed, strict=True))
@@ -91,8 +91,8 @@ def _match_unordered(items: list[Data], observed: list[Any]) -> bool:
         return False
     free, owners = list(range(len(items))), dict[int, Any]()
 
-    def assign(observation: Any, visited: set[int]) -> bool:
-        """Find an augmenting path: take a free item, or else one whose owner can move to another item."""
+    def augment_matching(observation: Any, visited: set[int]) -> bool:
+        """Try to match an observation with an item, reassigning earlier matches along an augmenting path."""
         index = next((index for index in free if partially_matches(items[index], observation)), None)
         if index is not None:
             free.remove(index)
@@ -101,12 +101,12 @@ def _match_unordered(items: list[Data], observed: list[Any]) -> bool:
         for index in list(owners):
             if index not in visited and partially_matches(items[index], observation):
                 visited.add(index)
-                if assign(owners[index], visited):
+                if augment_matching(owners[index], visited):
                     owners[index] = observation
                     return True
         return False
 
-    return all(assign(observation, set()) for observation in observed)
+    return all(augment_matching(observation, set()) for observation in observed)
 
 
 def observation_key(observed: Any) -> bytes | str:

@@ -87,7 +87,8 @@ class Participants:
         return f"{value._type.describe()} {value!r}" if repr(value) in self._ambiguous_names else repr(value)
 
     def _sole_party(self, step: Transition) -> str | None:
-        """Return the model's sole party as the owner of a step without a node, unless it is a fault or a tick."""
+        """Return the model's only `Party`, if any, as the owner of a step with no node, except a fault or timer
+        tick."""
         parties = [kind for kind in self._types if kind.is_party]
         owns = len(parties) == 1 and self._fault_kind(step.action) is None and step.action not in self._ticks
         return self._node_name(parties[0].unrank(0)) if owns else None

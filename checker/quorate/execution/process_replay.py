@@ -34,8 +34,10 @@ class GeneratorReplay:
         """The mutable model instance that the generators receive as `self`."""
 
     def replay_step(self, step: Transition, before: State) -> bool:
-        """Resume the generator that owns a step taken from `before`, and compare the results. Return False if no
-        process owns the step, or if its process is not at its start and has no live generator."""
+        """Resume the process generator for a step from the state `before`, and check that both have the same effect.
+
+        Return False if the step belongs to no process, or if its process is not at its start and has no live generator.
+        """
         name = self.owners.get(step.action)
         key = None if name is None else (name, self._process_node(name, step))
         self._drop_restarted(step, before, key)
@@ -46,7 +48,7 @@ class GeneratorReplay:
             return False
         self.running[key] = generator
         chosen = [value for argument, value in step.arguments.items() if argument not in self.processes[name].arguments]
-        before = self._without_message(step, before)
+        before = self._state_after_receive(step, before)
         self._load_state(before, step)
         try:
             label = _yield_label(generator.send(chosen[0] if len(chosen) == 1 else tuple(chosen) or None))
@@ -60,7 +62,7 @@ class GeneratorReplay:
         """Return the node whose process takes a step, or None for a singleton process."""
         return next((step.arguments[argument] for argument in self.processes[name].arguments), None)
 
-    def _without_message(self, step: Transition, before: State) -> State:
+    def _state_after_receive(self, step: Transition, before: State) -> State:
         """Return the state in which a step's body starts, after the received message has been removed."""
         action = next(other for other in self.model.actions if other.name == step.action)
         if action.message is None:
@@ -72,7 +74,7 @@ class GeneratorReplay:
         return state[name] if node is None else state[name][node]
 
     def _drop_restarted(self, step: Transition, before: State, actor: tuple[str, Any] | None) -> None:
-        """Discard the generators of processes that a step other than their own has reset."""
+        """Discard the generators of processes that were reset from outside, for example by a crash."""
         assert step.state is not None
         for name, node in list(self.running):
             if (name, node) != actor and self._pc(name, node, before) != self._pc(name, node, step.state):

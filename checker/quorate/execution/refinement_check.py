@@ -8,7 +8,7 @@ from typing import Any
 
 from quorate.data.reasons.trace_notes import FairnessMismatch, InitialStateMismatch, TransitionMismatch
 from quorate.execution.explain_property import show_value
-from quorate.execution.lasso_evaluation import find_starved_action, steps_along
+from quorate.execution.lasso_evaluation import find_starved_action, steps_on_path
 from quorate.execution.state_estimation import StepPattern
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
@@ -35,7 +35,7 @@ def find_refinement_violation(
             return TransitionMismatch(name, tuple(changes))
     if loop is None:
         return None
-    taken = steps_along(abstract, mapped[loop:], itertools.repeat(StepPattern()))
+    taken = steps_on_path(abstract, mapped[loop:], itertools.repeat(StepPattern()))
     action = find_starved_action(abstract, mapped, loop, taken)
     return None if action is None else FairnessMismatch(name, action)
 

@@ -68,7 +68,7 @@ def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
 
 
 def initial_executions(model: Model, first: StepData) -> list[Execution]:
-    """Return an empty execution for each initial state that agrees with the recorded one, or for all if none does."""
+    """Start an execution at each initial state that matches the recorded one. If none matches, use them all."""
     try:
         recorded = model.state_from_data(first.state)
     except UsageError:
@@ -85,17 +85,17 @@ def initial_executions(model: Model, first: StepData) -> list[Execution]:
 
 
 def advance_executions(model: Model, runs: Sequence[Execution], recorded: StepData) -> list[Execution]:
-    """Extend executions by a recorded step, keeping only those that agree with the recorded state if any does.
+    """Extend executions by a recorded step. If any results match the recorded state, keep only those.
 
     If no action was recorded, any step that reaches the recorded state matches.
     """
 
-    def accepts(state: State) -> bool:
+    def accepts_successor(state: State) -> bool:
         matches = recorded.action is not None or states_agree(recorded.state, state.to_data())
         return matches and violated_constraint(model, state) is None
 
     arguments = {} if recorded.action is None else recorded.arguments
-    pattern = StepPattern(recorded.action, partial(arguments_agree, arguments), accepts)
+    pattern = StepPattern(recorded.action, partial(arguments_agree, arguments), accepts_successor)
     unique: dict[tuple[int, State], Execution] = {}
     for index, run in enumerate(runs):
         for step in matching_steps(model, run.last_state, pattern):

@@ -9,12 +9,12 @@ from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.reasons import rerun as reasons
-from quorate.data.reasons.conformance import NoSuchArguments, NoSuchMessage, StepBlocked
+from quorate.data.reasons.conformance import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.explain_property import Reason, explain_property, with_explanation
 from quorate.execution.explain_step import explain_error
-from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_along
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.refinement_check import find_refinement_violation
@@ -104,7 +104,7 @@ class _Rerunner:
             return violation
         for number, step in enumerate(self.recorded.steps[1:], start=1):
             self._require_action(step.action)
-            extended = self._advance(runs, step)
+            extended = self._advance_executions(runs, step)
             if not extended:
                 return self._diagnose_step(runs, step, number)
             runs = extended
@@ -153,7 +153,7 @@ class _Rerunner:
 
     # -- replaying steps
 
-    def _advance(self, runs: Sequence[Execution], step: StepData) -> list[Execution]:
+    def _advance_executions(self, runs: Sequence[Execution], step: StepData) -> list[Execution]:
         try:
             return advance_executions(self.model, runs, step)
         except Exception as error:  # noqa: BLE001 - any error in a state constraint is reported as a fault
@@ -178,7 +178,7 @@ class _Rerunner:
             return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut)
         receives = any(decl.name == step.action and decl.message is not None for decl in self.model.actions)
         is_loss = step.action in loss_actions(self.model.variables)
-        reason = NoSuchMessage() if receives or is_loss else NoSuchArguments()
+        reason = NoSuchMessage() if receives or is_loss else ArgumentsUnavailable()
         return Blocked(self.trace(runs[0], "run", None), number, step.action, step.arguments, reason)
 
     def _find_violation(self, watched: Sequence[Property], runs: Sequence[Execution]) -> Still | None:
@@ -264,7 +264,7 @@ class _Rerunner:
         return self._not_reproduced(run, reasons.NoLongerFails(fault.action, is_property=True))
 
     def _named_conditions(self, name: str, run: Execution) -> Iterator[tuple[Callable[..., bool], tuple[Any, ...]]]:
-        """Yield the conditions with this name, each with the state views to evaluate it on after the execution."""
+        """Yield each condition with this name and its arguments: views of the last state, a successor, or both."""
         old = self.model.at(run.last_state)
         steps = [self.model.at(step.state) for step in self.model.successors(run.last_state) if step.state is not None]
         for prop in (*self.properties.values(), *self.model.constraints()):
@@ -282,7 +282,7 @@ class _Rerunner:
     def _check_induction(self, prop: Property, run: Execution) -> RerunOutcome:
         *before, last = (self.model.at(state) for state in run.states)
         if prop.kind == "invariant" and not all(self._holds(run, prop, view) for view in before):
-            return self._not_reproduced(run, reasons.FalseBeforeStep(prop.name))
+            return self._not_reproduced(run, reasons.PropertyFalseBeforeStep(prop.name))
         views = (before[-1], last) if prop.kind == "step_invariant" else (last,)
         if self._holds(run, prop, *views):
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "after the step"))
@@ -303,12 +303,12 @@ class _Rerunner:
         if hit is None:
             raise _UndecidedError(reasons.ReachabilityUndecided(prop.name, MAX_STATES))
         if hit:
-            return self._not_reproduced(run, reasons.ReachableNow(prop.name))
+            return self._not_reproduced(run, reasons.ConditionNowReachable(prop.name))
         reason = explain_property(prop, self.model.at(run.last_state))
         return Still(self.trace(run, prop.kind, prop.name, reason=reason))
 
     def _check_all_temporal(self, run: Execution) -> RerunOutcome:
-        """Check a trace without a recorded property against the LTL properties. Invariants were checked on the way."""
+        """Check every LTL property on a trace that names no property. Replay has already checked the invariants."""
         for prop in self.properties.values() if self.recorded.loop is not None else ():
             is_ltl = prop.kind in TEMPORAL_KINDS and prop.kind not in ("recoverable", "refines")
             if is_ltl and isinstance(outcome := self._check_lasso(prop, run), Still):
@@ -335,7 +335,7 @@ class _Rerunner:
             return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain()))
         if run.last_state != run.states[loop]:
             names = [name for name in run.last_state if run.last_state[name] != run.states[loop][name]]
-            return self._not_reproduced(run, reasons.LoopIsOpen(loop + 1, tuple(names)))
+            return self._not_reproduced(run, reasons.LassoNotClosed(loop + 1, tuple(names)))
         for condition in prop.conditions:
             for state in run.states:
                 self._holds(run, condition, self.model.at(state))
@@ -349,7 +349,7 @@ class _Rerunner:
     def _starved_action(self, run: Execution, loop: int) -> str | None:
         recorded = self.recorded.steps[loop + 1 :]
         patterns = [StepPattern(step.action, partial(arguments_agree, step.arguments)) for step in recorded]
-        return find_starved_action(self.model, run.states, loop, steps_along(self.model, run.states[loop:], patterns))
+        return find_starved_action(self.model, run.states, loop, steps_on_path(self.model, run.states[loop:], patterns))
 
     def trace(
         self,

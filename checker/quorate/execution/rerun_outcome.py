@@ -12,7 +12,7 @@ from quorate.data.reasons.rerun import (
     ResolvedReason,
     UndecidedReason,
     describe_blocked,
-    describe_resolved,
+    describe_not_reproduced,
     describe_undecided,
 )
 from quorate.data.trace import Data, Trace
@@ -21,7 +21,7 @@ from quorate.data.verdict import Violated, exit_code
 
 @dataclass(frozen=True)
 class Still:
-    """The trace still reproduces, or it hits a runtime error on the way. `trace` is the replayed trace."""
+    """The outcome that a replayed counterexample still fails, or hits a runtime error. `trace` is the replay."""
 
     trace: Trace
     name = "still"
@@ -51,7 +51,7 @@ class Blocked:
 
 @dataclass(frozen=True)
 class Gone:
-    """The trace replays to its end, as `trace`, but no longer reproduces. `reason` describes what changed."""
+    """The outcome that a counterexample replays to its end but no longer fails. `reason` describes what changed."""
 
     trace: Trace
     why: ResolvedReason
@@ -61,7 +61,7 @@ class Gone:
     @property
     def reason(self) -> str:
         """A human-readable description of why the trace no longer reproduces."""
-        return describe_resolved(self.why)
+        return describe_not_reproduced(self.why)
 
 
 @dataclass(frozen=True)

@@ -32,8 +32,8 @@ def trace_return(body: Sequence[ast.stmt], env: dict[str, Any], evaluate: Evalua
     return _ReturnTracer(env, evaluate).trace(body)
 
 
-class _Untraceable(Exception):  # noqa: N818 - control flow, not an error
-    """The body has an unsupported statement, or it executes too many statements."""
+class _UntraceableError(Exception):
+    """Raised if a function body has an unsupported statement or executes too many statements."""
 
 
 class _ReturnTracer:
@@ -48,7 +48,7 @@ class _ReturnTracer:
     def trace(self, body: Sequence[ast.stmt]) -> TracedReturn | None:
         try:
             return self.run_block(body)
-        except _Untraceable:
+        except _UntraceableError:
             return None
 
     def run_block(self, body: Sequence[ast.stmt]) -> TracedReturn | None:
@@ -56,7 +56,7 @@ class _ReturnTracer:
         for statement in body:
             self.budget -= 1
             if self.budget < 0:
-                raise _Untraceable
+                raise _UntraceableError
             match statement:
                 case ast.Return(value=ast.Constant(value=bool(value))) if self.last_branch is not None:
                     # `return True` or `return False` is explained by the branch that led to it.
@@ -65,9 +65,9 @@ class _ReturnTracer:
                 case ast.Return(value=ast.expr() as value):
                     return self.result(value, self.env, is_negated=False)
                 case ast.Assign(targets=[ast.Name(id=name)], value=value):
-                    self.assign(name, value)
+                    self.assign_local(name, value)
                 case ast.AnnAssign(target=ast.Name(id=name), value=ast.expr() as value):
-                    self.assign(name, value)
+                    self.assign_local(name, value)
                 case ast.AugAssign(target=ast.Name(id=name)):
                     old = ast.copy_location(ast.Name(name, ast.Load()), statement.target)
                     updated = ast.copy_location(ast.BinOp(old, statement.op, statement.value), statement)
@@ -90,11 +90,11 @@ class _ReturnTracer:
                 case ast.Expr(value=ast.Constant()) | ast.Pass():
                     continue
                 case _:
-                    raise _Untraceable
+                    raise _UntraceableError
         return None
 
-    def assign(self, name: str, value: ast.expr) -> None:
-        """Bind a local, and record its definition unless it is in a loop or depends on itself or another definition."""
+    def assign_local(self, name: str, value: ast.expr) -> None:
+        """Assign a local. Outside loops, record its expression unless that uses this local or a recorded one."""
         self.env[name] = self.evaluate(value, self.env)
         dependencies = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} & {*self.definitions, name}
         if dependencies or self.loop_variables:

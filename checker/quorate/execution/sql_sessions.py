@@ -45,7 +45,7 @@ class SqlSessions:
 
 def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) -> SqlSessions:
     """Translate an execution into SQL sessions. Raises UsageError if the model has no database."""
-    tables = _ordered_tables(model)
+    tables = _tables_in_dependency_order(model)
     if not tables:
         raise UsageError(f"{type(model).__name__} has no database", hint="use SQL output only for a model with tables")
     setup = [line for table in tables for line in _setup_statements(model, table, initial)]
@@ -54,7 +54,7 @@ def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) ->
     return SqlSessions(tuple(setup), tuple(lines), tuple(table.name for table in tables), db.shell)
 
 
-def _ordered_tables(model: Model) -> list[DatabaseTable]:
+def _tables_in_dependency_order(model: Model) -> list[DatabaseTable]:
     """Return a model's tables in declaration order, except that a table follows those that it references."""
     bases = reversed(type(model).__mro__)
     pending = {name: table for base in bases for name, table in vars(base).get("_database", {}).items()}

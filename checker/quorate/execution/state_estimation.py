@@ -57,8 +57,8 @@ def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterat
                 yield transition
 
 
-class EstimateLimit:
-    """A cap on the number of possible states. `hint` tells the user how to narrow them down."""
+class CandidateStateLimit:
+    """A cap on the number of model states consistent with the observations. `hint` suggests how to reduce them."""
 
     def __init__(self, hint: str, interrupted: Callable[[], bool] = lambda: False) -> None:
         self.hint, self.interrupted = hint, interrupted

@@ -15,7 +15,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering.bodies import BodyLowerer
-from quorate.compiler.lowering.scope import Self, SharedScope
+from quorate.compiler.lowering.scope import ModelRef, SharedScope
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
@@ -68,11 +68,11 @@ class StateExpression:
     def evaluate(self, state: State) -> Data | Fault:
         """Return the value in a state in data form, or a `Fault` if evaluation fails. There is no time limit."""
         try:
-            return _to_data(self.function(**self.bindings(state)))
+            return _to_data(self.function(**self.evaluation_scope(state)))
         except Exception as error:  # noqa: BLE001 - any error in the expression is reported as a fault
             return fault_from_exception(error, self.text, {})
 
-    def bindings(self, state: State) -> dict[str, Any]:
+    def evaluation_scope(self, state: State) -> dict[str, Any]:
         """Return the names that the expression sees in a state, in addition to the globals of the model's module."""
         return dict.fromkeys(MODEL_NAMES, self.model.at(state)) | self._constants
 
@@ -122,7 +122,7 @@ class StateExpression:
             body = scope.function.tree.body[0]
             assert isinstance(body, ast.Return)
             assert body.value is not None
-            scope.names |= dict.fromkeys(MODEL_NAMES, Self(0))
+            scope.names |= dict.fromkeys(MODEL_NAMES, ModelRef(0))
             for name, value in self._constants.items():
                 kind = value._type if isinstance(value, NodeValue) else EnumType(type(value))
                 scope.names[name] = ir.Local(kind, lowerer.new_slot(kind))

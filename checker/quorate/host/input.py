@@ -88,12 +88,12 @@ class LogLines:
             encoding = _detect_encoding(file.peek(4)[:4])  # type: ignore[attr-defined]
             errors = "surrogateescape" if encoding in UTF_8 else "replace"
             lines = io.TextIOWrapper(file, encoding, errors)
-            for number, line in enumerate(self._follow(lines), start=1):
+            for number, line in enumerate(self._tail_lines(lines), start=1):
                 if len(line) == MAX_INPUT_BYTES:
                     raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} characters")
                 yield line if line.isascii() and "\0" not in line else self._clean_line(line, number)
 
-    def _follow(self, lines: io.TextIOWrapper) -> Iterator[str]:
+    def _tail_lines(self, lines: io.TextIOWrapper) -> Iterator[str]:
         """Yield lines, holding back an incomplete last line while the file may still grow."""
         partial = ""
         while True:

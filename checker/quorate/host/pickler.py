@@ -90,7 +90,7 @@ class _ByValuePickler(pickle.Pickler):
         if issubclass(kind, enum.Enum) and not self._has_importable_name(kind):
             return _reduce_enum_member(value)
         if hasattr(kind, "__init_arguments__"):
-            return object.__new__, (kind,), value.__init_arguments__(), None, None, unpickler.initialize_later
+            return object.__new__, (kind,), value.__init_arguments__(), None, None, unpickler.defer_init_call
         return _reduce_builtin(value) or self._reduce_instance(value)
 
     def _has_importable_name(self, value: Any) -> bool:
@@ -217,11 +217,11 @@ def _names_used(code: types.CodeType, lines: list[str]) -> set[str]:
 
 
 def _reduce_class(cls: type) -> Reduction:
-    def is_automatic(name: str, value: Any) -> bool:
+    def is_auto_created(name: str, value: Any) -> bool:
         is_slot = type(value) in (types.MemberDescriptorType, types.GetSetDescriptorType)
         return name == "_abc_impl" or (is_slot and value.__objclass__ is cls)
 
-    attributes = {name: value for name, value in vars(cls).items() if not is_automatic(name, value)}
+    attributes = {name: value for name, value in vars(cls).items() if not is_auto_created(name, value)}
     body = {name: attributes[name] for name in ("__module__", "__slots__") if name in attributes}
     arguments = type(cls), cls.__name__, cls.__bases__, body | {"__qualname__": cls.__qualname__}
     return unpickler.make_empty_class, arguments, attributes, None, None, unpickler.fill_class

@@ -84,7 +84,7 @@ def _receive(pipe: Connection, job: Any) -> tuple[bool, Any]:
 
 
 def _worker_loop(work: Callable[..., Any], pipe: Connection) -> None:
-    """Run jobs until None arrives. That stop request is the only message that can arrive during a job."""
+    """Run jobs from the pipe until the parent sends None, the only message that it may send during a job."""
     while (job := pipe.recv()) is not None:
         result = work(job, lambda: is_readable(pipe), lambda progress: _send(pipe, (False, progress)))
         # Flush now, because the worker is killed when the pool closes.

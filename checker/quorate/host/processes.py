@@ -91,7 +91,7 @@ def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child
     try:
         serialized = pickler.dumps((task, arguments))
     except Exception as error:
-        raise _transfer_error(f"{type(error).__name__}: {error}") from error
+        raise _unpicklable_task_error(f"{type(error).__name__}: {error}") from error
     try:
         process = spawn.SpawnedProcess(serialized)
     except OSError as error:
@@ -100,14 +100,14 @@ def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child
     return process, process.pipe
 
 
-def _transfer_error(reason: str) -> UsageError:
+def _unpicklable_task_error(reason: str) -> UsageError:
     hint = "keep objects that cannot be pickled out of the model and its module; `check --no-z3` needs no child process"
     return UsageError(f"cannot send the model to a child process: {reason}", hint=hint)
 
 
 @contextmanager
 def _allow_children(process: Any) -> Iterator[None]:
-    """Let a daemonic pool worker start children. Python forbids that to avoid orphans, but ours exit with it."""
+    """Let a daemonic pool worker start child processes. They cannot be orphaned, since they exit with their parent."""
     is_daemon = process._config.pop("daemon", None)
     try:
         yield
@@ -180,7 +180,7 @@ class ProcessTree:
                 return [self._root, *self._root.children(recursive=True)]
         return []
 
-    def memory(self) -> int:
+    def resident_bytes(self) -> int:
         return sum(resident_memory(member.pid) for member in self._members())
 
     def kill(self) -> None:
@@ -219,20 +219,20 @@ def run_spawned(serialized: bytes, pipe: Connection, lifeline: Connection) -> No
             task, arguments = unpickler.loads(serialized)
             task(*arguments, pipe)
         except unpickler.TransferError as error:
-            raise _transfer_error(str(error)) from None
+            raise _unpicklable_task_error(str(error)) from None
 
 
 def _exit_with_parent(lifeline: Any) -> None:
-    """Ignore Ctrl-C, which the parent handles, and exit when the parent's end of the lifeline closes."""
+    """Make this child process exit when its pipe to the parent closes. Ignore Ctrl-C, which the parent handles."""
     from multiprocessing.connection import wait
 
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
-    def watch() -> None:
+    def wait_for_parent_exit() -> None:
         wait([lifeline])
         os._exit(1)
 
-    threading.Thread(target=watch, name="quorate-parent", daemon=True).start()
+    threading.Thread(target=wait_for_parent_exit, name="quorate-parent", daemon=True).start()
 
 
 @contextmanager

@@ -67,7 +67,7 @@ def with_env_var(name: str, value: str, command: str) -> str:
     }[detect_shell()]
 
 
-def in_folder(folder: str, command: str) -> str:
+def with_working_dir(folder: str, command: str) -> str:
     """Return a command line that changes to a folder and, if that succeeds, runs a command."""
     return {
         "posix": f"cd {quote(folder)} && {command}",

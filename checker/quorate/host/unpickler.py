@@ -69,8 +69,8 @@ def loads(data: bytes) -> Any:
     return value
 
 
-def initialize_later(value: Any, arguments: tuple[tuple[Any, ...], dict[str, Any]]) -> None:
-    """Queue the call of an object's `__init__`. The objects among its arguments are already queued."""
+def defer_init_call(value: Any, arguments: tuple[tuple[Any, ...], dict[str, Any]]) -> None:
+    """Queue a call of an object's `__init__`, to run after the calls queued for its arguments."""
     _uninitialized[id(value)] = functools.partial(type(value).__init__, value, *arguments[0], **arguments[1])
 
 
@@ -136,7 +136,7 @@ def make_empty_class(metaclass: type[type], name: str, bases: tuple[type, ...], 
 
 
 def fill_class(cls: type, attributes: dict[str, Any]) -> None:
-    """Set a class's attributes in their original order, which determines that of a model's variables and actions."""
+    """Set a class's attributes in their original order, since a model's variables and actions follow that order."""
     for name, value in attributes.items():
         type.__setattr__(cls, name, value)
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate.data.errors import DeclarationError
-from quorate.language.collection_arguments import StateDomain, TableDomain, as_domain
+from quorate.language.collection_arguments import ConstantsDomain, StateDomain, as_domain
 from quorate.language.declarations import Declaration, Message, Resolver, Union, as_declaration
 from quorate.language.random_arguments import ProbabilityError, Random, resolve_fraction
 from quorate.language.types import MessageType, Type, UnionType
@@ -106,7 +106,7 @@ class Action(_StepMethod):
     message: MessageType | UnionType | None = None
     drawn: Mapping[str, tuple[Fraction, ...] | None] = dataclasses.field(default_factory=dict)
     rate: Fraction | int = 1
-    contents: Mapping[str, StateDomain | TableDomain] = dataclasses.field(default_factory=dict)
+    contents: Mapping[str, StateDomain | ConstantsDomain] = dataclasses.field(default_factory=dict)
     """The arguments that range over a state collection or a constant table instead of their whole type."""
     fair_as: str = ""
     """The name of the fairness group that the action belongs to, if any."""
@@ -124,7 +124,7 @@ class Action(_StepMethod):
         """The names of the arguments that the action's fairness depends on."""
         return self.fair_per if self.fair_filter is None else self.arg_names
 
-    def is_fair(self, model: Any, arguments: Mapping[str, Any]) -> bool:
+    def is_step_fair(self, model: Any, arguments: Mapping[str, Any]) -> bool:
         """Return True if the fairness constraint covers the step with these arguments."""
         return self.fair_filter is None or bool(self.fair_filter(model, *(arguments[name] for name in self.arg_names)))
 
@@ -137,7 +137,7 @@ class ActionDeclaration(_StepMethod):
     message: Message | Union | None = None
     drawn: Mapping[str, Random] = dataclasses.field(default_factory=dict)
     rate: Any = 1
-    contents: Mapping[str, StateDomain | TableDomain] = dataclasses.field(default_factory=dict)
+    contents: Mapping[str, StateDomain | ConstantsDomain] = dataclasses.field(default_factory=dict)
     fair_as: str = ""
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:

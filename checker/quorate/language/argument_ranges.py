@@ -16,7 +16,8 @@ from quorate.language.collection_arguments import StateDomain
 
 
 def disambiguate_ranges(model: Any, action: Action, compiles: Callable[[Any, Action], bool]) -> Action:
-    """Return the action with the meaning that type-checks. Warn if the legacy meaning type-checks."""
+    """Decide whether `x=variable` ranges over the elements of the variable or, as formerly, over its whole type. Prefer
+    the elements if that type-checks, and warn if the former meaning type-checks."""
     implicit = {name: dom for name, dom in action.contents.items() if isinstance(dom, StateDomain) and dom.is_implicit}
     if not implicit:
         return action

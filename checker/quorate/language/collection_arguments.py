@@ -18,7 +18,7 @@ TABLE_TYPES = (tuple, list, set, frozenset)
 
 @dataclass(frozen=True)
 class StateDomain:
-    """An argument domain: the elements of a variable, or of a map entry keyed by earlier arguments (`todo[i]`)."""
+    """An argument's domain: the elements of a variable, or of a map entry keyed by earlier arguments (`todo[i]`)."""
 
     variable: Declaration
     keys: tuple[str, ...] = ()
@@ -57,8 +57,8 @@ class StateDomain:
 
 
 @dataclass(frozen=True)
-class TableDomain:
-    """An argument domain: the constants in a tuple, list, set or frozenset."""
+class ConstantsDomain:
+    """The values that an action argument ranges over, given as a tuple, list or set of constants."""
 
     constants: tuple[Any, ...]
 
@@ -105,15 +105,15 @@ def _infer_type(constants: Collection[Any]) -> Declaration:
     raise DeclarationError("Q003", "cannot infer a single type for the values of an argument", hint)
 
 
-def as_domain(kind: Any, *, has_state: bool = True) -> StateDomain | TableDomain | None:
+def as_domain(kind: Any, *, has_state: bool = True) -> StateDomain | ConstantsDomain | None:
     """Return the domain for a collection variable or constant table, or None for an ordinary type."""
     if isinstance(kind, StateDomain) and not has_state:
         hint = "give the argument a type"
         raise DeclarationError("Q003", "an @init argument cannot range over a state variable", hint)
-    if isinstance(kind, StateDomain | TableDomain):
+    if isinstance(kind, StateDomain | ConstantsDomain):
         return kind
     if type(kind) in TABLE_TYPES and kind:
-        return TableDomain(tuple(map(_freeze, kind)))
+        return ConstantsDomain(tuple(map(_freeze, kind)))
     if not has_state:
         return None
     is_variable = isinstance(kind, Declaration) and kind.is_variable

@@ -117,7 +117,7 @@ def bag_type(element: Type, capacity: int, name: str | None) -> BagType:
 
 
 def require_ordered(kind: Type, role: str) -> None:
-    """Raise ParameterError unless the values of `kind` and of all its parts can be ranked."""
+    """Raise ParameterError unless the values of the type `kind` and of all its component types can be ranked."""
     if not kind.has_order:
         raise ParameterError(f"{role} cannot be {kind.describe()}", hint="use a Set without capacity= in its place")
     for part in kind.parts:

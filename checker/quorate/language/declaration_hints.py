@@ -112,7 +112,7 @@ def _failing_line(error: BaseException) -> str:
 
 
 class UsageHintMeta(type):
-    """A metaclass that turns a constructor's TypeError into a DeclarationError with a hint, also in notebooks."""
+    """A metaclass that reports a constructor's TypeError as a DeclarationError with a hint, even in notebooks."""
 
     def __call__(cls: type[T], *args: Any, **kwargs: Any) -> T:
         try:

@@ -45,19 +45,19 @@ class Resolver:
         self._cache: dict[int, tuple[Declaration, Type]] = {}
 
     def resolve_int(self, value: Any, role: str) -> int:
-        """Evaluate an integer or parameter expression. Raise ParameterError, naming `role`, if it is no integer."""
+        """Evaluate an integer or parameter expression. For a non-integer, raise a ParameterError that names `role`."""
         number = evaluate_constant(value, self.values)
         if isinstance(number, bool) or not isinstance(number, int):
             raise ParameterError(f"{role} must be an integer, not {number!r}")
         return number
 
     def capacity(self, value: Any, role: str) -> int:
-        """Evaluate a capacity, scaling an integer literal by `growth`."""
+        """Evaluate a collection's capacity. An integer literal is multiplied by the scale factor `growth`."""
         number = self.resolve_int(value, role)
         return number * self.growth if isinstance(value, int) else number
 
     def constant_bounds(self, value: int | Expression) -> tuple[int, int]:
-        """Return the lower and upper bound of a constant. They are equal when all parameters are concrete."""
+        """Return the least and greatest value of a parameter expression. They differ only for symbolic parameters."""
         number = self.resolve_int(value, "a constant")
         return number, number
 
@@ -176,7 +176,7 @@ class Int(Declaration):
 
 
 class Members(Declaration):
-    """The members of an `enum.Enum` class. Models write the class itself instead of this wrapper."""
+    """The declaration of an enum type. It wraps an `enum.Enum` class, which models use directly as a type."""
 
     def __init__(self, members: type[enum.Enum]) -> None:
         super().__init__()

@@ -16,8 +16,8 @@ def title(model: Any, *words: Any, **values: Any) -> None:
     parts += [*map(_format_value, words), *(f"{name}={_format_value(value)}" for name, value in values.items())]
 
 
-def title_of(model: Any) -> str:
-    """Return the title recorded by the step that ran on this model copy, or "" if there is none."""
+def recorded_step_title(model: Any) -> str:
+    """Return the label that the current step set with `title`, or "" if it set none."""
     parts = vars(model).get("_title", ())
     # Collapse the repeats from a statement that does the same to several rows.
     words = (word for index, word in enumerate(parts) if word not in parts[max(0, index - 1) : index])
@@ -26,7 +26,7 @@ def title_of(model: Any) -> str:
 
 
 def record_sql(model: Any, begin: str | None, *parts: Any) -> None:
-    """Record the step's SQL as alternating text and values. `begin` is the statement that opens its transaction."""
+    """Record a step's SQL for display, as alternating text and values. `begin` opens the step's transaction."""
     vars(model).setdefault("_sql", []).append((begin, parts))
 
 

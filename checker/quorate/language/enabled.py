@@ -15,7 +15,7 @@ from typing import Any, assert_never
 
 from quorate.data.errors import UsageError
 from quorate.language.actions import Action, ActionDeclaration, require, within
-from quorate.language.collection_arguments import StateDomain, TableDomain
+from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.display_hints import record_sql, title
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
@@ -53,14 +53,15 @@ def derive_guard(model: Any, body: object) -> FunctionType:
 
 @dataclass(frozen=True)
 class _HelperCallee:
-    """A function that an action calls. `receiver` is the model's variable name if the call binds it as `self`."""
+    """A helper function that an action calls. For a method call, `receiver` is the variable that holds the model."""
 
     function: Any
     receiver: str | None = None
 
 
 class _GuardBuilder:
-    """A rewriter from a function to its guard. `model_names` hold the model, and `callers` is the call chain."""
+    """An AST rewriter that derives a guard predicate from an action or one of its helpers. `model_names` are the
+    variables that hold the model, and `callers` is the call chain."""
 
     def __init__(
         self, model: Any, body: FunctionType, model_names: set[str], callers: tuple[FunctionType, ...] = ()
@@ -78,7 +79,7 @@ class _GuardBuilder:
         tree.decorator_list, tree.name = [], f"can_{tree.name}"
         conditions = self.rewrite_block(tree.body)
         ranges = [] if action is None else [*self.domain_tests(action, conditions)]
-        tests = [test for text in ranges for test in _exit_unless(_parse_synthetic(text, tree), False, tree)]
+        tests = [test for text in ranges for test in _emit_return_unless(_parse_synthetic(text, tree), False, tree)]
         tree.body = [*tests, *conditions, *parse_statements("return True", tree)]
         guard = compile_function(tree, self.body, self.constants)
         guard.__defaults__ = self.body.__defaults__
@@ -104,7 +105,7 @@ class _GuardBuilder:
             match action.contents.get(name):
                 case None:
                     pass
-                case TableDomain(constants):
+                case ConstantsDomain(constants):
                     yield f"{name} in {self.bind_constant(f'constants_of_{name}', frozenset(constants))}"
                 case StateDomain() as domain:
                     yield f"{name} in {model}.{domain}"
@@ -157,11 +158,11 @@ class _GuardBuilder:
         result: list[ast.stmt] = []
         for index, statement in enumerate(body):
             if self.has_written:
-                self.reject_requires([statement])
+                self.reject_late_requires([statement])
             rewritten = self.rewrite_statement(statement)
             result += rewritten
             if rewritten and isinstance(rewritten[-1], ast.Return):
-                self.reject_requires(body[index + 1 :] if self.has_written else [])
+                self.reject_late_requires(body[index + 1 :] if self.has_written else [])
                 break
         return result
 
@@ -179,7 +180,7 @@ class _GuardBuilder:
             case ast.Assert(test):
                 self.may_write(test)
                 # A failing step counts as enabled, and the search reports the failure.
-                return _exit_unless(test, True, node)
+                return _emit_return_unless(test, True, node)
             case ast.If(test, body, orelse):
                 self.may_write(test)
                 then, otherwise = self.rewrite_branches(body, orelse)
@@ -189,7 +190,7 @@ class _GuardBuilder:
                 loop = ast.For(target, iterated, self.rewrite_block(body) or _pass_at(node), self.rewrite_block(orelse))
                 if self.has_written:
                     # The next iteration runs after this iteration's write.
-                    self.reject_requires([node])
+                    self.reject_late_requires([node])
                 return [ast.copy_location(loop, node)]
             case ast.Match(subject, cases):
                 self.may_write(subject)
@@ -206,7 +207,7 @@ class _GuardBuilder:
                 raise self.unsupported_error(f"a {type(node).__name__} statement", node)
 
     def rewrite_branches(self, *branches: Sequence[ast.stmt]) -> list[list[ast.stmt]]:
-        """Rewrite mutually exclusive blocks, merging `has_written` afterward."""
+        """Rewrite the alternative blocks of a branch. If any of them writes the state, the whole branch does."""
         before, blocks, after = self.has_written, [], self.has_written
         for branch in branches:
             self.has_written = before
@@ -227,7 +228,7 @@ class _GuardBuilder:
         callee = self.eval_global(call.func)
         if callee is require and len(arguments) == 1:
             self.has_require = True
-            return _exit_unless(arguments[0], False, node)
+            return _emit_return_unless(arguments[0], False, node)
         if callee is within or callee is title or callee is record_sql:
             # Bounds and display hints do not affect whether a step is enabled.
             return []
@@ -240,7 +241,7 @@ class _GuardBuilder:
         guard = parse_expr(self.bind_constant(f"can_{helper.function.__name__}", inner.build()), node)
         receiver = [] if helper.receiver is None else [parse_expr(helper.receiver, node)]
         guard_call = ast.copy_location(ast.Call(guard, [*receiver, *call.args], call.keywords), call)
-        test = _exit_unless(guard_call, False, node)
+        test = _emit_return_unless(guard_call, False, node)
         self.has_require |= inner.has_require
         return [*test, *self.stop_at_write(node)] if inner.has_written else test
 
@@ -256,8 +257,8 @@ class _GuardBuilder:
             result |= is_write if inner is None else inner.has_written
         return result
 
-    def reject_requires(self, later: Sequence[ast.stmt]) -> None:
-        """Raise EnabledError if the statements `later`, which follow a write, reach a `require`."""
+    def reject_late_requires(self, later: Sequence[ast.stmt]) -> None:
+        """Raise EnabledError if the statements after a state write can call `require`."""
         for call in _walk_calls(later):
             if self.eval_global(call.func) is require or ((inner := self.analyze_callee(call)) and inner.has_require):
                 msg = f"{self.body.__name__} has a require after a state change, in line {call.lineno}"
@@ -289,7 +290,7 @@ class _GuardBuilder:
         return _GuardBuilder(self.model, helper.function, model_names, self.callers)
 
     def resolve_helper(self, call: ast.Call) -> _HelperCallee | None:
-        """Resolve the callee. Return None for a builtin, record type or value method, which cannot call `require`."""
+        """Return the helper that a call invokes, or None for a callee that cannot call `require`, such as a builtin."""
         callee = call.func
         if isinstance(callee, ast.Attribute) and (self.is_model(callee.value) or _is_super(callee.value)):
             is_super = _is_super(callee.value)
@@ -352,7 +353,7 @@ def _is_super(node: ast.expr) -> bool:
 
 
 def _parse_synthetic(source: str, anchor: ast.stmt) -> ast.expr:
-    """Parse an expression that is not in the model's source, marked so that explanations print it from its AST."""
+    """Parse a generated expression, and mark it so that explanations unparse it instead of quoting the source file."""
     tree = parse_expr(source, anchor)
     for node in ast.walk(tree):
         vars(node)["is_sourceless"] = True
@@ -363,6 +364,6 @@ def _pass_at(anchor: ast.stmt) -> list[ast.stmt]:
     return [ast.copy_location(ast.Pass(), anchor)]
 
 
-def _exit_unless(condition: ast.expr, value: bool, anchor: ast.stmt) -> list[ast.stmt]:
-    """Emit `return value` for a false condition, without negating it, so that explanations quote it as written."""
+def _emit_return_unless(condition: ast.expr, value: bool, anchor: ast.stmt) -> list[ast.stmt]:
+    """Emit `if condition: pass; else: return value`. Without `not`, explanations can quote the condition."""
     return parse_statements(f"if CONDITION:\n    pass\nelse:\n    return {value}", anchor, {"CONDITION": condition})

@@ -18,14 +18,14 @@ from quorate.data.trace import Fault
 from quorate.language import versions
 from quorate.language.actions import Action, ActionDeclaration, StepDisabled, StepPruned
 from quorate.language.argument_ranges import disambiguate_ranges
-from quorate.language.collection_arguments import StateDomain, TableDomain
+from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declaration_hints import suggest_declaration
 from quorate.language.declarations import Declaration, Resolver, resolve_constant
-from quorate.language.display_hints import title_of
+from quorate.language.display_hints import recorded_step_title
 from quorate.language.enabled import bound_guard
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.overrides import rebind_fairness, rebind_property
-from quorate.language.params import Constant, NodeCount, Param, capacity_growth, constant_to_data, unknown_parameter
+from quorate.language.params import Constant, NodeCount, Param, capacity_scale, constant_to_data, unknown_parameter
 from quorate.language.properties.base import ExpectedViolation, Property
 from quorate.language.properties.fairness import apply_fairness
 from quorate.language.properties.probabilistic import MdpQuery
@@ -48,7 +48,7 @@ from quorate.language.types import (
     loss_actions,
     version_types,
 )
-from quorate.language.types.versions import init_version_counters, live_values
+from quorate.language.types.versions import init_version_counters, live_arg_values
 
 if TYPE_CHECKING:
     from random import Random
@@ -102,7 +102,7 @@ class Model:
             build_processes(cls)
         add_tick_action(cls)
         check_template_variables(cls)
-        for name, counter in versions.counters(cls._declarations(versions.Version)):
+        for name, counter in versions.declare_version_counters(cls._declarations(versions.Version)):
             if getattr(vars(cls).get(name), "of", None) is not counter.of:
                 setattr(cls, name, counter)
 
@@ -123,7 +123,7 @@ class Model:
         in_use |= {name: counts[name].check(value) for name, value in values.items() if name not in declared}
         put = object.__setattr__
         put(self, "parameters_in_use", in_use)
-        self._resolve(Resolver(in_use, capacity_growth(counts, in_use)))
+        self._resolve_declarations(Resolver(in_use, capacity_scale(counts, in_use)))
         put(self, "_working", None)
         put(self, "_frozen", False)
         put(self, "_sent", [])
@@ -152,7 +152,7 @@ class Model:
         """Return the arguments that recreate the model in a spawned process: see `quorate.host.pickler`."""
         return (), dict(self.parameters_in_use)
 
-    def _resolve(self, resolver: Resolver) -> None:
+    def _resolve_declarations(self, resolver: Resolver) -> None:
         """Resolve the declared types, variables and actions for this instance's parameter values."""
         put = object.__setattr__
         put(self, "_resolver", resolver)
@@ -165,7 +165,7 @@ class Model:
         # Version counters must come last (see `has_versions`).
         ordered = sorted(variables, key=lambda name: isinstance(self._declared[name], versions.VersionCounter))
         put(self, "variables", {name: variables[name] for name in ordered})
-        if (problem := versions.find_unnamed(self.variables)) is not None:
+        if (problem := versions.find_unnamed_version_type(self.variables)) is not None:
             raise error_at(type(self), "Q015", f"{problem[0]} uses an unnamed Version type", *problem)
         put(self, "_guards", {})
         put(self, "actions", self._resolve_actions(resolver))
@@ -213,7 +213,7 @@ class Model:
 
     @classmethod
     def _node_counts(cls) -> dict[str, NodeCount]:
-        """Return the implicit size parameter of each node type that is declared with an integer literal."""
+        """Return the implicit parameters that set the number of nodes, one for each literal such as `Node(3)`."""
         sizes = {name: getattr(declared, "n", None) for name, declared in cls._declarations(Declaration).items()}
         return {name: count for name, count in sizes.items() if isinstance(count, NodeCount)}
 
@@ -287,7 +287,7 @@ class Model:
             except LoadError as error:
                 raise error_at(type(self), "Q014", error.message, name, error.hint or "") from None
             except ParameterError as error:
-                raise self._declaration_failure("Q016", error, name) from None
+                raise self._declaration_error("Q016", error, name) from None
         return types
 
     def _instantiate_properties(self, resolver: Resolver) -> tuple[Property, ...]:
@@ -312,21 +312,21 @@ class Model:
             try:
                 actions.append(declared.resolve(resolver))
             except ProbabilityError as error:
-                raise self._declaration_failure("Q017", error, name) from None
+                raise self._declaration_error("Q017", error, name) from None
         try:
             resolved = apply_fairness(actions, rebind_fairness(type(self), getattr(type(self), "fairness", ())))
         except DeclarationError as error:
             raise error_at(type(self), error.code, str(error), "fairness", error.hint or "") from None
         for action in resolved:
-            if (problem := versions.find_misuse(action)) is not None:
+            if (problem := versions.find_version_misuse(action)) is not None:
                 is_listed = action.fair_as and (action.fair_per or action.fair_filter)
                 raise error_at(type(self), "Q011", problem[0], "fairness" if is_listed else action.name, problem[1])
         for rewrite in self._action_rewrites:
             resolved = rewrite(self, resolved)
         return resolved
 
-    def _declaration_failure(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
-        """Return `error`, or a LoadError that blames the model if all parameters have their default values."""
+    def _declaration_error(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
+        """Return a LoadError for an invalid declaration if all parameters are defaults, otherwise `error`."""
         if any(self.parameters_in_use[key] != param.default for key, param in self.parameters().items()):
             return error
         return error_at(type(self), code, error.message, name, error.hint or "change its declaration")
@@ -362,7 +362,7 @@ class Model:
             return self._enabled if name == "enabled" else self.__getattribute__(name)
 
     def _begin_step(self, state: State, arguments: Mapping[str, Any]) -> Any:
-        """Return a writable copy of the model for an action's body, given a state and arguments from `live_values`."""
+        """Return a writable copy of the model for an action's body. Its arguments come from `live_arg_values`."""
         working = self.at(state, frozen=False)
         vars(working)["_arguments"] = arguments
         return working
@@ -436,7 +436,7 @@ class Model:
                 if not inits:
                     hint = "set its init= to a value, or add an @init method"
                     raise LoadError(f"{name} is never initialized", hint=hint)
-                declared[name] = kind.unset()
+                declared[name] = kind.uninitialized_value()
             else:
                 try:
                     declared[name] = self._initial_value(name)
@@ -447,7 +447,7 @@ class Model:
             yield self._check_version_slots(Transition("init", {}, start))
             return
         steps = itertools.chain.from_iterable(self._action_transitions(action, start) for action in inits)
-        for step in steps if draw is None else self._sample_inits(inits, start, draw):
+        for step in steps if draw is None else self._sample_initial_steps(inits, start, draw):
             if step.fault is not None:
                 raise self._init_error(step.action, step.fault)
             unset = [name for name in self.variables if step.state is not None and not is_initialized(step.state[name])]
@@ -458,16 +458,16 @@ class Model:
             yield self._check_version_slots(step)
 
     def _check_version_slots(self, step: Transition) -> Transition:
-        """Return an initial transition, or raise LoadError if its state uses more versions than there are slots."""
+        """Return an initial transition, or raise LoadError if its state has too many distinct `Version` values."""
         if (
             step.state is not None
             and step.state._has_versions
-            and (msg := versions.check_slots(step.state)) is not None
+            and (msg := versions.check_version_slots(step.state)) is not None
         ):
             raise LoadError(msg, hint="increase the number of slots in Version(...)")
         return step
 
-    def _sample_inits(self, inits: list[Action], start: State, rng: Random) -> Iterator[Transition]:
+    def _sample_initial_steps(self, inits: list[Action], start: State, rng: Random) -> Iterator[Transition]:
         """Endlessly yield transitions of random `@init` actions with random arguments."""
         while True:
             action = rng.choice(inits)
@@ -523,7 +523,7 @@ class Model:
                 yield transition
 
     def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
-        """Yield each choice of arguments with the body's start state, in which a received message is consumed."""
+        """Yield each choice of an action's arguments, paired with the state after consuming any received message."""
         if action.message is None:
             for arguments in self._argument_choices(action, state):
                 yield arguments, state
@@ -549,12 +549,14 @@ class Model:
         bindings: Iterator[dict[str, Any]],
         name: str,
         kind: Type,
-        source: StateDomain | TableDomain | None,
+        source: StateDomain | ConstantsDomain | None,
         state: State,
     ) -> Iterator[dict[str, Any]]:
-        """Extend each binding with every value of the argument `name`, taken from `source` or else from its type."""
+        """Extend each partial choice of arguments with every possible value of the argument `name`."""
         if source is None:
-            domain = list(live_values(kind, self.variables, state._values) if version_types(kind) else kind.values())
+            domain = list(
+                live_arg_values(kind, self.variables, state._values) if version_types(kind) else kind.values()
+            )
         for binding in bindings:
             for value in domain if source is None else source.values(state, kind, binding):
                 yield {**binding, name: value}
@@ -571,11 +573,16 @@ class Model:
             if type(error).__module__ == "bdb":
                 raise  # the user is quitting the debugger
             fault = fault_from_exception(error, action.name, self.arguments_data(action, arguments))
-            fault = replace(fault, title=title_of(working))
+            fault = replace(fault, title=recorded_step_title(working))
             return Transition(action.name, arguments, None, fault=fault)
         state, sent = self._make_state(working._working), tuple(working._sent)
         return Transition(
-            action.name, arguments, state, sent=sent, title=title_of(working), sql=tuple(vars(working).get("_sql", ()))
+            action.name,
+            arguments,
+            state,
+            sent=sent,
+            title=recorded_step_title(working),
+            sql=tuple(vars(working).get("_sql", ())),
         )
 
     def arguments_data(self, action: Action, arguments: Mapping[str, Any]) -> dict[str, Any]:
@@ -584,8 +591,8 @@ class Model:
 
 
 def as_model_instance(model: Model | type[Model]) -> Model:
-    """Instantiate a model class with its defaults, or the parameters that expose a broken variant's bug. Return an
-    instance unchanged, and raise UsageError for anything else."""
+    """Return a model instance, instantiating a class with its defaults or, for a broken variant, with the parameters
+    that expose its bug. Raise UsageError for anything but a model."""
     if isinstance(model, type) and issubclass(model, Model):
         return model(**({} if model.expected is None else model.expected.found_at))
     if isinstance(model, Model):
@@ -614,7 +621,7 @@ def user_classes(model: type[Model]) -> tuple[type, ...]:
 
 
 def _lookup_attribute(cls: type, name: str) -> Any:
-    """Implement `Model.lookup` as a function, which still works on an invalid class that shadows `lookup`."""
+    """Look up a class attribute like `Model.lookup`. This works even if the model shadows that method."""
     for position, base in enumerate(cls.__mro__):
         if name in vars(base):
             value = vars(base)[name]

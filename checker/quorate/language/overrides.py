@@ -24,7 +24,7 @@ def rebind_property(model: type, prop: Property) -> Property:
     origin = _declaring_class(model, prop)
     if origin is model:
         return prop
-    overrides = _overrides(model, origin, prop.functions)
+    overrides = _find_overrides(model, origin, prop.functions)
     if not overrides:
         return prop
     for function, override in overrides.items():
@@ -43,7 +43,7 @@ def rebind_fairness(model: type, declared: Any) -> Any:
     def rebind(entry: Any) -> Any:
         if not isinstance(entry, FairnessSpec) or entry.where is None:
             return entry
-        overrides = _overrides(model, _declaring_class(model, entry), [entry.where])
+        overrides = _find_overrides(model, _declaring_class(model, entry), [entry.where])
         return replace(entry, where=overrides.get(entry.where, entry.where))
 
     if isinstance(declared, FairnessSpec):
@@ -56,7 +56,7 @@ def _parameter_names(function: Callable[..., Any]) -> tuple[str, ...]:
 
 
 def _declaring_class(model: type, declaration: object) -> type:
-    """Return the most basic class that has `declaration` as an attribute or in one of its lists."""
+    """Return the base class that first defines `declaration`, as an attribute or in a list such as `properties`."""
     for base in reversed(model.__mro__):
         lists = (vars(base).get(name) for name in LIST_ATTRIBUTES)
         listed = (entry for group in lists if isinstance(group, list | tuple) for entry in group)
@@ -65,7 +65,7 @@ def _declaring_class(model: type, declaration: object) -> type:
     return model
 
 
-def _overrides(model: type, origin: type, functions: Iterable[Callable[..., Any]]) -> dict[Any, Any]:
+def _find_overrides(model: type, origin: type, functions: Iterable[Callable[..., Any]]) -> dict[Any, Any]:
     """Map each function that is a method of `origin` to its override in `model`, if there is one."""
     overrides = {}
     for function in functions:

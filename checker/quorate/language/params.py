@@ -184,7 +184,7 @@ class Bound(Param):
 
 
 class NodeCount(Param):
-    """The implicit size parameter of `Worker = Node(2)`, named after the type and reported only if overridden."""
+    """The implicit node count parameter of `Worker = Node(2)`, named after the type and reported only if overridden."""
 
     def __init__(self, default: int, name: str) -> None:
         super().__init__(default, minimum=1, maximum=64)
@@ -194,14 +194,14 @@ class NodeCount(Param):
         return int(values.get(str(self.name), self.default))  # type: ignore[arg-type]
 
 
-def capacity_growth(counts: Mapping[str, NodeCount], values: Mapping[str, Constant]) -> int:
-    """Return the factor that scales literal capacities, since more nodes than declared put more in transit."""
+def capacity_scale(counts: Mapping[str, NodeCount], values: Mapping[str, Constant]) -> int:
+    """Return the factor that scales literal capacities, since more nodes than declared put more messages in transit."""
     ratios = (-(-count.resolve(values) // count.resolve({})) for count in counts.values())
     return max(ratios, default=1) ** 2
 
 
 class ScaledCapacity(Expression):
-    """A capacity declared as an integer literal and multiplied by `capacity_growth`."""
+    """A capacity declared as an integer literal, which is scaled up when the number of nodes is raised."""
 
     def __init__(self, declared: int, counts: Mapping[str, NodeCount]) -> None:
         self.declared, self.counts = declared, counts
@@ -210,7 +210,7 @@ class ScaledCapacity(Expression):
         return self.name or str(self.declared)
 
     def resolve(self, values: Mapping[str, Constant]) -> int:
-        return self.declared * capacity_growth(self.counts, values)
+        return self.declared * capacity_scale(self.counts, values)
 
 
 def unknown_parameter(model: str, name: str, declared: Mapping[str, Param]) -> ParameterError:

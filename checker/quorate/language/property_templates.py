@@ -47,7 +47,7 @@ class Takes:
 
 
 class TemplateProperty(Property):
-    """A template's rule applied to specific variables."""
+    """A property created by applying a template, such as `mutual_exclusion`, to specific variables."""
 
     rule: FunctionType
     applied: dict[str, tuple[Takes, Any]]
@@ -72,7 +72,7 @@ class TemplateProperty(Property):
         values = [_argument_ast(state, *argument) for state in states for argument in variables.values()]
         rule = load(self.rule.__name__)
         condition = call(rule, **dict(zip(variables, values, strict=True))) if by_keyword else call(rule, *values)
-        if loops := _key_loops(states[0], *max(variables.values(), key=lambda argument: _nesting(*argument))):
+        if loops := _key_loops(states[0], *max(variables.values(), key=lambda argument: _loop_depth(*argument))):
             condition = call(load("all"), generator(condition, loops))
         definition = templates.predicate.statements(NAME=self.name, STATES=states, CONDITION=condition)
         scope = GeneratedModule(self.name, {}).execute(definition)
@@ -112,7 +112,7 @@ def property_template(kind: str) -> Callable[[Callable[P, bool]], Callable[P, Pr
 
 
 def step_property_template(rule: Callable[[Any, Any], bool]) -> Callable[[Any], Property]:
-    """Turn a rule on the old and new value of one variable into a template for step invariants."""
+    """Turn a predicate on a variable's old and new value into a reusable template for step invariants."""
 
     def instantiate(variable: Any) -> Property:
         return _instantiate_template("step_invariant", rule, signature, (variable,), {})
@@ -144,14 +144,14 @@ def _instantiate_template(
             raise DeclarationError("Q020", msg, "annotate it with Annotated[Any, Takes(...)]")
         _check_argument(rule.__name__, name, takes, variable)
         applied[name] = takes, variable
-    if len({_nesting(*argument) for argument in applied.values()} - {0}) > 1:
+    if len({_loop_depth(*argument) for argument in applied.values()} - {0}) > 1:
         msg = f"{rule.__name__} received maps of different depths"
         raise DeclarationError("Q020", msg, "give it maps with the same keys, or methods that return one value")
     return TemplateProperty(kind, rule, applied)
 
 
 def check_template_variables(model: Any) -> None:
-    """Raise LoadError if a class redeclares a variable so that an inherited property template would misread it."""
+    """Raise LoadError if a subclass changes a variable's type in a way that breaks an inherited template property."""
     listed = [value for value in (model.properties, model.lemmas) if isinstance(value, list | tuple)]
     for prop in [*model._declarations(TemplateProperty).values(), *(entry for entries in listed for entry in entries)]:
         for takes, original in prop.applied.values() if isinstance(prop, TemplateProperty) else ():
@@ -163,8 +163,12 @@ def check_template_variables(model: Any) -> None:
 
 
 def _assumed_shape(takes: Takes, variable: Declaration) -> tuple[int, bool, bool]:
-    """Return everything that the generated predicate assumes about a variable's type."""
-    return _nesting(takes, variable), takes.members and isinstance(unwrap_var(variable), Map), takes.matches(variable)
+    """Return the facts about a variable's type that a predicate generated from a template relies on."""
+    return (
+        _loop_depth(takes, variable),
+        takes.members and isinstance(unwrap_var(variable), Map),
+        takes.matches(variable),
+    )
 
 
 def _check_argument(rule: str, name: str, takes: Takes, argument: Any) -> None:
@@ -179,11 +183,11 @@ def _check_argument(rule: str, name: str, takes: Takes, argument: Any) -> None:
 
 
 def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:
-    """Build a rule's argument: a variable, its entry at the keys of `_key_loops`, or a method call."""
+    """Build the AST of one argument to a template's predicate: a variable, a map entry or a method call."""
     if isinstance(argument, FunctionType):
         return call(load(state, argument.__name__))
     value = load(state, argument.name)
-    for level in range(_nesting(takes, argument)):
+    for level in range(_loop_depth(takes, argument)):
         value = subscript(value, load(f"k{level}"))
     if takes.members and not takes.each and isinstance(unwrap_var(argument), Map):
         return templates.true_keys.expression(MAP=value)
@@ -191,15 +195,15 @@ def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:
 
 
 def _key_loops(state: str, takes: Takes, arg: Any) -> list[tuple[str, ast.expr]]:
-    """Build the comprehension loops over the keys of the nested maps whose values a rule checks."""
+    """Build the comprehension loops over the keys of a nested map, so that a template can check each value."""
     loops: list[tuple[str, ast.expr]] = []
-    for level in range(_nesting(takes, arg)):
+    for level in range(_loop_depth(takes, arg)):
         loops.append((f"k{level}", subscript(loops[-1][1], load(loops[-1][0])) if loops else load(state, arg.name)))
     return loops
 
 
-def _nesting(takes: Takes, argument: Any) -> int:
-    """Return the number of nested maps to iterate over before applying the rule."""
+def _loop_depth(takes: Takes, argument: Any) -> int:
+    """Return the number of nested maps whose keys a template's generated predicate loops over."""
     return _map_depth(argument) if takes.each and isinstance(argument, Declaration) else 0
 
 

@@ -42,7 +42,7 @@ class Refinement(Property):
         return f"Every step maps to a step of {_model_class(self.abstract).__name__} or to stuttering."
 
     def abstract_model(self, model: Model) -> Model:
-        """Instantiate the abstract model, passing on the parameter values that `model` has under the same names."""
+        """Instantiate the abstract model, copying the values of same-named parameters from the concrete `model`."""
         if isinstance(self.abstract, Model):
             return self.abstract
         names = {*self.abstract.parameters(), *self.abstract._node_counts()}
@@ -54,7 +54,7 @@ class Refinement(Property):
         return map_state(self.mapping, view, abstract)
 
     def state_mapper(self, abstract: Model) -> Callable[[Any], State]:
-        """Return a function like `abstract_state` that lets the mapping's exceptions propagate."""
+        """Return a function from concrete to abstract states. Exceptions from the user's mapping propagate."""
 
         def mapper(view: Any) -> State:
             return apply_mapping(self.mapping, view, abstract)

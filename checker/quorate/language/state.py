@@ -10,7 +10,7 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.data.trace import Fault
 from quorate.language.types import Compound, Type
-from quorate.language.types.versions import has_versions, is_unobservable, rank_versions
+from quorate.language.types.versions import has_versions, is_unobservable_counter, rank_versions
 
 
 class State(Mapping[str, Any]):
@@ -32,8 +32,8 @@ class State(Mapping[str, Any]):
         object.__setattr__(self, "_hash", None)
 
     @property
-    def _normalized(self) -> tuple[Any, ...]:
-        """The values with each version replaced by its rank."""
+    def _ranked_values(self) -> tuple[Any, ...]:
+        """The variable values, with each `Version` value replaced by its rank among the versions in use."""
         if self._ranks is None:
             ranks = rank_versions(self._types, self._values) if self._has_versions else self._values
             object.__setattr__(self, "_ranks", ranks)
@@ -44,11 +44,12 @@ class State(Mapping[str, Any]):
         return has_versions(self._types)
 
     def _is_identical(self, other: State) -> bool:
-        """Compare actual versions instead of ranks. A step to an equal but not identical state is not stuttering."""
+        """Return True if two states are equal even in their raw `Version` values, which `==` compares only by rank. A
+        step to an equal but not identical state is not stuttering."""
         if not self._has_versions:
             return self._values == other._values
         triples = zip(self._types.values(), self._values, other._values, strict=True)
-        return all(left == right for kind, left, right in triples if not is_unobservable(kind))
+        return all(left == right for kind, left, right in triples if not is_unobservable_counter(kind))
 
     def __getitem__(self, name: str) -> Any:
         for variable, value in zip(self._types, self._values, strict=True):
@@ -73,12 +74,12 @@ class State(Mapping[str, Any]):
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, State):
             return False
-        return self._values == other._values or (self._has_versions and self._normalized == other._normalized)
+        return self._values == other._values or (self._has_versions and self._ranked_values == other._ranked_values)
 
     def __hash__(self) -> int:
         # Cached because code that follows an execution looks up the same state repeatedly.
         if self._hash is None:
-            object.__setattr__(self, "_hash", hash(self._normalized))
+            object.__setattr__(self, "_hash", hash(self._ranked_values))
         return self._hash  # type: ignore[return-value]
 
     def __repr__(self) -> str:

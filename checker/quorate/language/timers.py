@@ -60,7 +60,7 @@ def _is_generated(body: Any) -> bool:
 
 
 def _timer_variables(model: Any) -> dict[str, int]:
-    """Map each timer variable of a model class to the number of maps around its timers."""
+    """Map each variable that contains timers to its map nesting depth (0 for a plain `Timer`)."""
     declared = model._declarations(Declaration) if hasattr(model, "_declarations") else {}
     return {name: depth for name, kind in declared.items() if kind.is_variable and (depth := _timer_depth(kind)) >= 0}
 
@@ -71,7 +71,7 @@ def _generate_tick(model: str, timers: dict[str, int]) -> Any:
     definition = templates.tick.statements(
         NONE_DUE=[guard for condition in due for guard in templates.require_not_due.statements(SOME_DUE=condition)],
         SOME_RUNNING=disjunction([_any_timer(templates.is_running, name, depth) for name, depth in timers.items()]),
-        COUNT_DOWN=[step for name, depth in timers.items() for step in _count_down(load("self", name), depth)],
+        COUNT_DOWN=[step for name, depth in timers.items() for step in _emit_countdown(load("self", name), depth)],
     )
     return GeneratedModule(f"{_FILENAME_PREFIX} {model}", templates.GLOBALS).execute(definition)[TICK]
 
@@ -85,10 +85,10 @@ def _any_timer(condition: Template, name: str, depth: int) -> ast.expr:
     return call(load("any"), generator(condition.expression(TIMER=f"t{depth}"), loops))
 
 
-def _count_down(target: ast.expr, depth: int, level: int = 0) -> list[ast.stmt]:
+def _emit_countdown(target: ast.expr, depth: int, level: int = 0) -> list[ast.stmt]:
     if level == depth:
         return templates.count_down.statements(TIMER=target)
-    body = _count_down(subscript(target, load(f"k{level}")), depth, level + 1)
+    body = _emit_countdown(subscript(target, load(f"k{level}")), depth, level + 1)
     return templates.for_each_key.statements(KEY=f"k{level}", MAP=target, BODY=body)
 
 
@@ -98,7 +98,7 @@ def has_unticked_timer(declared: Declaration) -> bool:
 
 
 def _timer_depth(declared: Declaration) -> int:
-    """Return the number of maps around a declaration's timers, or -1 if `tick` reaches none."""
+    """Return the map nesting depth of a declaration's timers, or -1 if it is not a timer or nested map of timers."""
     if isinstance(declared, Timer):
         return 0
     if isinstance(declared, Map):

@@ -83,7 +83,7 @@ def version_counter_name(kind: Declaration | Type) -> str:
     return f"{VERSION_COUNTER_PREFIX}{kind.name}"
 
 
-def counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, VersionCounter]]:
+def declare_version_counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, VersionCounter]]:
     """Yield the name and declaration of a counter variable for each version type."""
     for version in dict.fromkeys(declared.values()):
         counter = VersionCounter(version)
@@ -91,7 +91,7 @@ def counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, VersionCoun
         yield counter.name, counter
 
 
-def find_misuse(action: Action) -> tuple[str, str] | None:
+def find_version_misuse(action: Action) -> tuple[str, str] | None:
     """Return a message and a hint if an action's arguments use versions in an unsupported way."""
     for name, kind in action.arg_types.items():
         for version in version_types(kind):
@@ -115,8 +115,8 @@ def find_misuse(action: Action) -> tuple[str, str] | None:
     return None
 
 
-def find_unnamed(variables: Mapping[str, Type]) -> tuple[str, str] | None:
-    """Return the name of a variable whose version type is anonymous and a hint, or None."""
+def find_unnamed_version_type(variables: Mapping[str, Type]) -> tuple[str, str] | None:
+    """Return (variable name, hint) for a variable whose version type has no name, or None if there is none."""
     named = {kind.of for kind in variables.values() if isinstance(kind, GivenType)}
     for name, kind in variables.items():
         for version in version_types(kind) - named:
@@ -124,8 +124,8 @@ def find_unnamed(variables: Mapping[str, Type]) -> tuple[str, str] | None:
     return None
 
 
-def check_slots(state: State) -> str | None:
-    """Return an error message if an initial state uses more versions than there are slots."""
+def check_version_slots(state: State) -> str | None:
+    """Return an error message if an initial state holds more distinct versions than their type allows."""
     types, values = state._types, state._values
     for kind in types.values():
         if isinstance(kind, GivenType) and len(live_versions(types, values, kind.of, sums=True)) > kind.hi:
@@ -134,7 +134,7 @@ def check_slots(state: State) -> str | None:
 
 
 class VersionAllocator:
-    """The value of `self.Ver` in an action, which provides `new()`. `before` is the step's source state."""
+    """The object behind `self.Ver.new()`, which allocates versions during one step from the state `before`."""
 
     def __init__(self, kind: VersionType, working: dict[str, Any], before: State, arguments: Mapping[str, Any]) -> None:
         self._kind, self._working, self._before, self._arguments = kind, working, before, arguments

@@ -71,13 +71,13 @@ class SubclassBuilder:
         self.members: list[ast.stmt] = []
         self.rewrites: list[ActionRewrite] = []
         """Adjustments to each instance's actions, for changes that depend on parameter values."""
-        self.uses = ActionUses(base)
+        self.uses = ActionReferenceIndex(base)
         self._step_bodies: list[ast.stmt] = []
 
     def wrap(
         self, action: Action, before: list[ast.stmt], after: Sequence[ast.stmt] = (), *, is_helper: bool, doc: str = ""
     ) -> None:
-        """Run `before` and `after` around each step of an action. They can use the action's argument names.
+        """Add the statements `before` and `after` around an action's body. They can use its argument names.
 
         With `is_helper`, they do not run when another method calls the action.
         """
@@ -105,12 +105,12 @@ class SubclassBuilder:
         result: type[Model] = names[unique]
         result.__name__ = result.__qualname__ = name
         bodies = {key: body for key, body in vars(names["StepBodies_"]).items() if isinstance(body, FunctionType)}
-        result._action_rewrites = (*self.base._action_rewrites, *self.rewrites, _ReplaceBodies(bodies))
+        result._action_rewrites = (*self.base._action_rewrites, *self.rewrites, _ActionBodyReplacer(bodies))
         return result
 
 
 @dataclass(frozen=True)
-class _ReplaceBodies:
+class _ActionBodyReplacer:
     bodies: Mapping[str, FunctionType]
 
     def __call__(self, model: Model, actions: tuple[Action, ...]) -> tuple[Action, ...]:
@@ -130,7 +130,7 @@ def action_parameters(model: type[Model], action: Action) -> tuple[str, ...]:
     return action.arg_names
 
 
-class ActionUses:
+class ActionReferenceIndex:
     """An index of the references that a model's code makes to its own actions."""
 
     def __init__(self, model: type[Model]) -> None:
@@ -141,9 +141,9 @@ class ActionUses:
         actions = model._declarations(ActionDeclaration).keys()
         for function in _reachable_functions(model):
             if not actions.isdisjoint(referenced_names(function.__code__)):
-                self._scan(generated_tree(function) or find_function_def(function))
+                self._scan_function(generated_tree(function) or find_function_def(function))
 
-    def _scan(self, tree: ast.FunctionDef | None) -> None:
+    def _scan_function(self, tree: ast.FunctionDef | None) -> None:
         if tree is None:
             # The compiler reports functions without source.
             return

@@ -23,7 +23,7 @@ MIN_BATCH_CAPACITY = 1 << 15
 
 
 class ThreadCounters:
-    """One thread's counter arrays for the `Job` cells COUNTS, PRUNED, DROPPED and COVERAGE (actions only)."""
+    """One thread's counters of generated steps, pruned steps and dropped states, and its action coverage bits."""
 
     def __init__(self, kernel: Kernel) -> None:
         system = kernel.system
@@ -54,7 +54,7 @@ def combine_counters(*counters: Sequence[Sequence[int]]) -> list[list[int]]:
 
 
 class StateSource(Protocol):
-    """An array of packed states to expand. `VisitedSet` documents the members."""
+    """The interface of an array of packed states to expand, such as a `VisitedSet`."""
 
     @property
     def count(self) -> int: ...
@@ -74,7 +74,7 @@ class SuccessorBatch:
     """
 
     def __init__(self, kernel: Kernel, recent: Sequence[RecentStateCache], capacity: int) -> None:
-        """`recent` has the thread's duplicate filters: one for raw successors, then one for canonicalized ones."""
+        """Allocate a batch. `recent` has the thread's duplicate filters for raw and for canonicalized successors."""
         self.words, self.recent = kernel.layout.words, recent
         self.capacity = max(MIN_BATCH_CAPACITY, capacity) + kernel.fan_out
         self.buffer = zeroed_array(ctypes.c_uint64, (self.capacity + 1) * self.words)
@@ -93,7 +93,7 @@ class SuccessorBatch:
         return ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.hashes)
 
     def filter_duplicates(self, store: StateSource, count: int, canonicalizer: Canonicalizer | None = None) -> None:
-        """Drop recent duplicates among `count` buffered states, and again after canonicalization if there is any."""
+        """Drop recently seen states among the first `count`. With symmetry, canonicalize and filter again."""
         buffer, origins, hashes = self.addresses
         self.count = store.filter_duplicates(buffer, origins, count, hashes, self.recent[0].address)
         if canonicalizer is not None:
@@ -140,8 +140,8 @@ class ExpanderThread:
         self.stutter_results = (ctypes.c_uint8 * (STRIP * step_invariants))()
         self.job[Job.STUTTER] = ctypes.addressof(self.stutter_results)
 
-    def clear_recent(self) -> None:
-        """Reset the duplicate filters, so that states seen before are generated again, as another store needs."""
+    def clear_duplicate_filters(self) -> None:
+        """Forget the recently seen states, so that they are generated again for a different visited set."""
         for cache in self.recent:
             cache.clear()
 
@@ -172,7 +172,7 @@ class ExpanderThread:
                     return
 
     def finish_batch(self, batch: SuccessorBatch, *, has_more: bool) -> None:
-        """Copy the kernel's results from the job to `batch`. `has_more` is True if the block is unfinished."""
+        """Copy the compiled code's results into `batch`. `has_more` is True if the block of states is unfinished."""
         job = self.job
         filled, batch.finding = int(job[Job.FILLED]), ExpansionStop(job[Job.STOP_REASON])
         if batch.finding == ExpansionStop.STEP_VIOLATION:

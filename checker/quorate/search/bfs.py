@@ -163,7 +163,7 @@ class BreadthFirstSearch:
             self._reset(canonicalizer)
 
     @property
-    def finished(self) -> bool:
+    def is_fully_expanded(self) -> bool:
         """True if every discovered state has been expanded."""
         return self.stats.expanded == self.store.count
 
@@ -210,7 +210,8 @@ class BreadthFirstSearch:
         return concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
-        """Return a mask, as state words, of the bits that differ among all states, or among the first `limit`."""
+        """Return a mask, as state words, of the bits that vary across all states, or across the first `limit`
+        states."""
         bits = self.store.varying_bits(limit)
         return bits if self.canonicalizer is None else self.canonicalizer.varying_bits(bits, self.store.state(0))
 
@@ -242,7 +243,7 @@ class BreadthFirstSearch:
             level, level_end = stats.depth, store.count
             self.level_ends.append(level_end)
             self.level_sizes.append(0)
-            if self.on_long_search is not None and self._is_long():
+            if self.on_long_search is not None and self._is_long_running():
                 self.expander.pause()
                 callback, self.on_long_search = self.on_long_search, None
                 callback()
@@ -319,7 +320,7 @@ class BreadthFirstSearch:
     # -- state properties
 
     def _check_properties(self, first: int) -> bool:
-        """Evaluate the open properties on the states from ID `first` on. Return True if the search must stop."""
+        """Evaluate the undecided properties from state ID `first` on. Return True if the search must stop."""
         end, violations = self.store.count, []
         for index in list(self.open_properties):
             state_id, site = self._scan_property(index, first, end)
@@ -343,8 +344,8 @@ class BreadthFirstSearch:
         return not self.keep_going
 
     def _scan_property(self, index: int, first: int, end: int) -> tuple[int, int | None]:
-        """Return the ID of the first state that violates, witnesses or crashes a property (or `end`), and the site of
-        the runtime error, if any."""
+        """Evaluate a property on a range of states, stopping at a violation, a witness or a runtime error. Return the
+        ID of that state (`end` if there is none) and the site of the error, if any."""
         check = self.kernel.check[index]
         assert check is not None
         self.job[Job.FIRST], self.job[Job.END], self.job[Job.STOP_REASON] = first, end, ExpansionStop.NONE
@@ -357,14 +358,14 @@ class BreadthFirstSearch:
         now = time.perf_counter()
         if self.interrupted():
             raise KeyboardInterrupt
-        if self.symmetry_finder is not None and self.symmetry_finder.is_due(self.store.count):
+        if self.symmetry_finder is not None and self.symmetry_finder.should_try_reduction(self.store.count):
             self._try_symmetry_reduction(self.symmetry_finder, now - self.start_time)
         represented = 0 if self.canonicalizer is None else sum(self.level_sizes)
         self.limits.enforce(self.store.count, represented, now - self.start_time, self.memory_bytes)
         if self.on_progress is not None and now - self.last_report >= PROGRESS_SECONDS:
             self.last_report = now
             self.on_progress(self.progress(now - self.start_time))
-        if self.kernel.code.quick and self._is_long():
+        if self.kernel.code.quick and self._is_long_running():
             self._optimize_kernel()
 
     def _try_symmetry_reduction(self, finder: SymmetryFinder, seconds: float) -> None:
@@ -375,7 +376,7 @@ class BreadthFirstSearch:
         if canonicalizer is not None:
             raise _RestartWithSymmetry(canonicalizer)
 
-    def _is_long(self) -> bool:
+    def _is_long_running(self) -> bool:
         return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
 
     def _optimize_kernel(self) -> None:

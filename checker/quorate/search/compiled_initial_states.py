@@ -25,7 +25,7 @@ from quorate.search.batches import ExpanderThread
 
 @dataclass(frozen=True)
 class CompiledInitialStates:
-    """The distinct packed initial states, and the number of choices that each `within` bound pruned, by span."""
+    """The distinct packed initial states, and the number of choices pruned by each `within` bound, keyed by span."""
 
     states: list[tuple[int, ...]]
     cuts: Mapping[Span, int]
@@ -40,7 +40,9 @@ def compile_initial_states(model: Model, kernel: Kernel) -> CompiledInitialState
     names = list(model.variables)
     unset = {names.index(name) for name in names if model._declared[name].init is ...}
     kinds = list(model.variables.values())
-    if not all(_assigns_all(action, unset, kinds) and max_fan_out(action) <= MAX_FAN_OUT for action in system.actions):
+    if not all(
+        _assigns_all_vars(action, unset, kinds) and max_fan_out(action) <= MAX_FAN_OUT for action in system.actions
+    ):
         return None
     # Unset variables get a placeholder, which `@init` overwrites.
     values = [
@@ -66,15 +68,15 @@ def compile_initial_states(model: Model, kernel: Kernel) -> CompiledInitialState
     return CompiledInitialStates(distinct, {system.sites[site].span: count for site, count in enumerate(cuts) if count})
 
 
-def _assigns_all(action: ir.ActionIR, unset: set[int], kinds: Sequence[Type]) -> bool:
+def _assigns_all_vars(action: ir.ActionIR, unset: set[int], kinds: Sequence[Type]) -> bool:
     """Return True if an `@init` assigns all `unset` variables on every path and reads none of them."""
     read = {node.index for node in walk_ir(action) if isinstance(node, ir.Variable)}
     return unset <= _definitely_assigned(action.body, kinds) and not unset & read
 
 
 def _definitely_assigned(body: Sequence[ir.Statement], kinds: Sequence[Type], loop: ir.For | None = None) -> set[int]:
-    """Return the variables that `body` assigns on every path; inside a `loop` over a whole type, the maps that it
-    assigns at the loop's key. `kinds` has the types of all variables."""
+    """Return the variables that `body` assigns on every path. Inside a `loop` over a whole type, return instead the
+    maps that it assigns at the loop variable's key. `kinds` has the types of all variables."""
     assigned = set[int]()
     for statement in body:
         match statement:

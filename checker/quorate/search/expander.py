@@ -79,7 +79,7 @@ class Expander:
         if self.replayer is None:
             self.replayer = ExpanderThread(self.kernel, self.store, 1, None)
         replayer = self.replayer
-        replayer.clear_recent()
+        replayer.clear_duplicate_filters()
         words = (ctypes.c_uint64 * len(state))(*state)
         replayer.job[Job.STORE] = ctypes.addressof(words)
         for batch in replayer.expand(0, 1):

@@ -79,7 +79,7 @@ class Exploration:
         self.search.interrupted = options.interrupted
 
     def new_symmetry_finder(self) -> SymmetryFinder:
-        """Return a finder for one search. It is disabled if the options or properties rule out symmetry reduction."""
+        """Create the symmetry detector for a search, disabled if options or properties rule out symmetry reduction."""
         why_not: NoSymmetryReason | None = None
         if not self.options.symmetry:
             why_not = SymmetryDisabled()
@@ -102,7 +102,9 @@ class Exploration:
             self.search.insert_initial_states()
         stopped = self.initial.stopped or run_until_stopped(self.search.run)
         failed = any(violation.action is not None for violation in self.search.stats.violations)
-        self.is_complete = stopped is None and self.search.finished and self.search.canonicalizer is None and not failed
+        self.is_complete = (
+            stopped is None and self.search.is_fully_expanded and self.search.canonicalizer is None and not failed
+        )
         return stopped
 
     def result(self) -> CheckResult:
@@ -114,7 +116,7 @@ class Exploration:
         return self.summarize(self.search, stopped, self.compile_end - self.start_time + self.search.compile_seconds)
 
     def summarize(self, search: ExploredSpace, stopped: Inconclusive | None, compile_time: float) -> CheckResult:
-        """Return the result of any search of this model. `compile_time` is in seconds."""
+        """Build the `CheckResult` from a finished search of this model. `compile_time` is in seconds."""
         now = time.perf_counter()
         seconds = Seconds(now - self.start_time, 0.0, compile_time, now - self.start_time - compile_time)
         builder = CheckResultBuilder(

@@ -110,7 +110,7 @@ class _InitProgress:
         return None
 
 
-def satisfies_initially(model: Model, constraint: Property, state: State) -> bool:
+def holds_in_initial_state(model: Model, constraint: Property, state: State) -> bool:
     """Evaluate a constraint in an initial state. Raises LoadError if the evaluation fails."""
     try:
         return bool(constraint(model.at(state)))
@@ -121,9 +121,9 @@ def satisfies_initially(model: Model, constraint: Property, state: State) -> boo
 
 
 def _passes_constraints(model: Model, result: InitialStates, state: State) -> bool:
-    """Return True if a state satisfies every constraint; otherwise count it against the first that rejects it."""
+    """Return True if a state satisfies every constraint. Otherwise increment the count of the first that fails."""
     for index, constraint in enumerate(model.constraints()):
-        if not satisfies_initially(model, constraint, state):
+        if not holds_in_initial_state(model, constraint, state):
             result.dropped[index] += 1
             return False
     return True

@@ -74,7 +74,7 @@ class InterpretedSearch:
         return self.graph
 
     def explore_neighborhood(self, path: Iterable[State], radius: int) -> InterpretedGraph:
-        """Return the graph of the states within `radius` steps from `path`. Raises as `explore_all` does."""
+        """Return the graph of the states within `radius` steps of `path`. Raises UsageError beyond `max_states`."""
         graph, level_start = InterpretedGraph(), 0
         self.graph = graph
         self._add_states(path)
@@ -100,13 +100,13 @@ class InterpretedSearch:
             if count >= self.max_states:
                 raise TooManyStatesError(self.max_states)
             view = self.model.at(state)
-            violated = tuple(prop.name for prop in self.invariants if not _holds(prop, view))
+            violated = tuple(prop.name for prop in self.invariants if not _property_holds(prop, view))
             if violated:
                 self.graph.violates[state_id] = violated
         return state_id
 
     def _passes_constraints(self, state: State) -> bool:
-        return all(_holds(constraint, self.model.at(state)) for constraint in self.constraints)
+        return all(_property_holds(constraint, self.model.at(state)) for constraint in self.constraints)
 
     def _expand(self, state_id: int, *, discover: bool) -> None:
         """Add the outgoing edges of a state. Edges to new states are added only if `discover` is set."""
@@ -126,7 +126,7 @@ class InterpretedSearch:
             elif discover or step.state in graph.ids:
                 target = self._add_state(step.state)
                 views = self.model.at(state), self.model.at(step.state)
-                violated = tuple(prop.name for prop in self.step_invariants if not _holds(prop, *views))
+                violated = tuple(prop.name for prop in self.step_invariants if not _property_holds(prop, *views))
                 graph.edges.append(InterpretedEdge(state_id, target, step, violated))
             else:
                 graph.hidden.setdefault(state_id, Counter())[step.action] += 1
@@ -140,7 +140,7 @@ class TooManyStatesError(UsageError):
         self.limit = limit
 
 
-def _holds(prop: Property, *views: object) -> bool:
+def _property_holds(prop: Property, *views: object) -> bool:
     """Evaluate a property, treating an exception as False."""
     try:
         return bool(prop(*views))

@@ -30,7 +30,7 @@ class Limits:
                 raise UsageError(f"{name.replace('_', '-')} must be positive, not {value}")
 
     def enforce(self, stored: int, represented: int, seconds: float, memory_bytes: int = 0) -> None:
-        """Raise StopAtLimit if a limit is reached. `represented` is the total orbit size under symmetry reduction."""
+        """Raise StopAtLimit if a limit is reached. `represented` counts the states including all symmetric copies."""
         if self.max_states is not None and stored >= self.max_states:
             raise StopAtLimit(LimitReached("states", self.max_states))
         if represented > MAX_REPRESENTED_STATES:

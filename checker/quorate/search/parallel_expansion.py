@@ -16,7 +16,7 @@ from quorate.search.batches import Batches, ExpanderThread, SuccessorBatch
 
 
 class _ExpansionWorker:
-    """One thread's scheduling state: the rest of its current `block`, and its `free` and `full` batches."""
+    """One thread's work: the unexpanded states of its `block`, and its `free` and `full` successor buffers."""
 
     def __init__(self, expander: ExpanderThread) -> None:
         self.expander, self.free = expander, list(expander.batches)
@@ -25,7 +25,7 @@ class _ExpansionWorker:
         self.has_ended = False
 
     def fill_batch(self) -> None:
-        """Fill the next batch. An exception is queued instead, and raised only if the search reaches it."""
+        """Expand states into the next batch of successors. An exception is deferred until that batch is consumed."""
         assert self.block is not None
         try:
             batch = next(self.block)
@@ -70,7 +70,7 @@ class ParallelExpander:
                 return
 
     def _next_batch(self, stored_end: int) -> tuple[_ExpansionWorker, SuccessorBatch]:
-        """Return the next batch in block order with its worker, expanding on this thread while it is not ready."""
+        """Return the next successor batch in block order, with its worker. While waiting, expand on this thread."""
         while True:
             with self.condition:
                 self.stored_end = stored_end
@@ -86,7 +86,7 @@ class ParallelExpander:
             self.main.fill_batch()
 
     def _assign_work(self, worker: _ExpansionWorker) -> bool:
-        """Give a worker the next block if it needs one and one is ready. Return True if it can fill a batch."""
+        """Assign the next block of states, if any, to an idle worker. Return True if the worker can now run."""
         if worker.has_ended or not worker.free:
             return False
         if worker.block is None:

@@ -120,7 +120,7 @@ class TraceReplayer:
         return self.restore_versions([self.decode(words) for words in self.search.path_to(state_id)])
 
     def restore_versions(self, path: list[State]) -> list[State]:
-        """Replay a path to recover increasing `Version` values, since a packed state stores only their ranks."""
+        """Replay a path to recover its actual `Version` counters; packed states store only their relative order."""
         if not path[0]._has_versions:
             return path
         restored = [path[0]]
@@ -146,7 +146,7 @@ class TraceReplayer:
         return Execution(path[0], [self._replay_step(old, new) for old, new in pairwise(path)])
 
     def _replay_step(self, old: State, new: State) -> Transition:
-        """Return the CPython transition from `old` to `new` by the action that the kernel takes between them."""
+        """Find the action that leads from `old` to `new` in the kernel, and return its transition in CPython."""
         encode = self.kernel.codec.encode
         index = self.search.expander.action_between(encode(old), encode(new))
         name = None if index is None else self.kernel.system.actions[index].name

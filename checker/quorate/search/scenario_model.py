@@ -63,14 +63,14 @@ class ScenarioModelBuilder:
             PROGRESS=name, ALL_BITS=2 ** (self.length + 1) - 1, KEEP=f"{name}_keep", CONDITION=SCENARIO_CONSTRAINT
         )
         if self.triggered is not None:
-            members += templates.declare_history.statements(MET=f"{name}_met")
+            members += templates.declare_witness_flag.statements(MET=f"{name}_met")
         for action in self.model.actions:
             if action.kind != "init":
                 self._wrap_action(action)
         return self.subclass.build([*self._generate_predicates(at_end)])
 
     def _trigger_condition(self, watched: Property) -> ast.expr:
-        """Return the condition that this state or an earlier one violates the watched invariant or reaches the goal."""
+        """Return an expression that is true once the `watched` invariant has been violated or goal reached."""
         now = call(load(self.module.bind(f"{self.name}_watched", watched.predicate)), load("self"))
         if watched.kind == "invariant":
             now = templates.is_false.expression(VALUE=now)
@@ -79,17 +79,23 @@ class ScenarioModelBuilder:
     def _wrap_action(self, action: Action) -> None:
         """Wrap an action so that it updates the scenario's progress, and is pruned if it leaves the scenario."""
         name, next_name = self.name, f"{self.name}_to"
-        before = templates.stay_in_gaps.statements(NEXT=next_name, PROGRESS=name, GAPS=sum(2**gap for gap in self.gaps))
+        before = templates.keep_wildcard_positions.statements(
+            NEXT=next_name, PROGRESS=name, GAPS=sum(2**gap for gap in self.gaps)
+        )
         for position, conditions in self.patterns.get(action.name, ()):
-            matches = conjunction([templates.is_at.expression(PROGRESS=name, POSITION=2**position), *conditions])
-            before += templates.advance.statements(MATCHES=matches, NEXT=next_name, FOLLOWING=2 ** (position + 1))
+            matches = conjunction(
+                [templates.is_at_position.expression(PROGRESS=name, POSITION=2**position), *conditions]
+            )
+            before += templates.advance_position.statements(
+                MATCHES=matches, NEXT=next_name, FOLLOWING=2 ** (position + 1)
+            )
         for gap in sorted(self.gaps, reverse=True):
-            before += templates.drop_before_gap.statements(NEXT=next_name, GAP=2**gap, FROM_GAP=-(2**gap))
+            before += templates.drop_subsumed_positions.statements(NEXT=next_name, GAP=2**gap, FROM_GAP=-(2**gap))
         after = templates.commit_progress.statements(KEEP=f"{name}_keep", NEXT=next_name, PROGRESS=name)
         if self.triggered is not None:
             # Evaluated in the state before the step. The `unseen` predicate covers the last state of an execution.
             before.append(assign(f"{next_name}_met", self.triggered))
-            after += templates.record_history.statements(MET=f"{name}_met", VALUE=f"{next_name}_met")
+            after += templates.update_witness_flag.statements(MET=f"{name}_met", VALUE=f"{next_name}_met")
         self.subclass.wrap(action, before, after, is_helper=action.name in self.subclass.uses.helper_calls)
 
     def _generate_predicates(self, at_end: Sequence[Property]) -> Iterator[ast.stmt]:
@@ -98,7 +104,7 @@ class ScenarioModelBuilder:
             yield templates.reached_position.function(
                 NAME=f"{name}_taken_{position}", PROGRESS=name, POSITION=2**position
             )
-        yield templates.unfinished.function(NAME=f"{name}_unfinished", PROGRESS=name, END=end)
+        yield templates.scenario_unfinished.function(NAME=f"{name}_unfinished", PROGRESS=name, END=end)
         if self.triggered is not None:
             yield templates.never_witnessed.function(
                 NAME=f"{name}_unseen", PROGRESS=name, END=end, WAS_MET=self.triggered

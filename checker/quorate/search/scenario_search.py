@@ -123,7 +123,7 @@ class ScenarioRestriction:
         )
 
     def _translate_cuts(self, cuts: Sequence[Cut]) -> tuple[Cut, ...]:
-        """Return the bounds that pruned the search, starting with the scenario itself, which always counts as one."""
+        """Return the bounds that pruned the search. The scenario itself is always listed as the first bound."""
         pruned = sum(cut.count for cut in cuts if cut.span is not None and cut.span.path == self.source_path)
         others = (cut for cut in cuts if cut.span is None or cut.span.path != self.source_path)
         return Cut(self.text, pruned), *others
@@ -186,12 +186,14 @@ class ScenarioRestriction:
         return replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))
 
     def is_incomplete(self, trace: Trace) -> bool:
-        """Return True if a trace of `model` ends before the scenario is complete, which it may never be."""
+        """Return True if a trace of the restricted model ends before completing the scenario, which may be impossible
+        to complete from there."""
         return bool(trace.steps[-1].state[self.prefix] < 2 ** len(self.pattern.labels))
 
 
 def _unused_prefix(model: Model) -> str:
-    """Return `along`, with underscores appended until it is a prefix of no name in the model, including arguments."""
+    """Return a prefix for generated names: "along", with underscores appended until no name in the model, including
+    action arguments, starts with it."""
     taken = {*dir(type(model)), *model.variables, *(prop.name for prop in model.model_properties())}
     taken.update(name for action in model.actions for name in action.body.__code__.co_varnames)
     name = "along"

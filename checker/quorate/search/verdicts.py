@@ -13,7 +13,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import has_assert, write_set
 from quorate.compiler.lint import lint_warnings, no_op_warnings, undecorated_invariants
-from quorate.compiler.never_enabled import is_switched_off
+from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import Diagnostic, Span
 from quorate.data.reasons.coverage_warnings import ConstantVariable, CoverageWarning, EmptyQuantifier, UncoveredAction
 from quorate.data.reasons.inconclusive import (
@@ -82,7 +82,7 @@ class CheckResultBuilder:
         self.ended_early = stopped is not None
         self.liveness_seconds, self.graph_bytes = 0.0, 0
         self._handle_overflow()
-        if self.stopped is None and not search.finished:
+        if self.stopped is None and not search.is_fully_expanded:
             self.stopped = Inconclusive(StoppedAtViolation())
 
     def build(self, seconds: Seconds, *, deadlock: bool) -> CheckResult:
@@ -142,7 +142,7 @@ class CheckResultBuilder:
 
     @functools.cached_property
     def _disabled_actions(self) -> list[ir.ActionIR]:
-        return [action for action in self.kernel.system.actions if is_switched_off(self.model, action)]
+        return [action for action in self.kernel.system.actions if is_disabled_by_constant(self.model, action)]
 
     @functools.cached_property
     def _condition_coverage(self) -> tuple[Covered, ...]:
@@ -171,8 +171,8 @@ class CheckResultBuilder:
         return explain_initially_blocked(self.model)
 
     def _coverage_warnings(self) -> Iterator[CoverageWarning]:
-        """Yield warnings that make a pass suspect, such as actions that never fired without being switched off."""
-        if not self.search.finished:
+        """Yield warnings that cast doubt on a pass, such as an action that is never taken yet not switched off."""
+        if not self.search.is_fully_expanded:
             yield from self._lint_warnings(("Q904",))
             return
         variables = list(self.model.variables)
@@ -184,7 +184,7 @@ class CheckResultBuilder:
             if action.generated and action.name in idle_steps:
                 yield idle_steps[action.name]
             if not action.generated and not action.is_off:
-                yield UncoveredAction(action.name, is_cut=self._is_pruned(action.name))
+                yield UncoveredAction(action.name, is_cut=self._is_action_pruned(action.name))
         yield from (ConstantVariable(name) for name in self._unchanged_variables if name not in frozen)
         for point in self._condition_coverage:
             if point.kind == "quantifier" and point.suspicion:
@@ -198,7 +198,7 @@ class CheckResultBuilder:
         diagnostics = lint_warnings(self.model, self.kernel.system)
         return tuple(warning for warning in diagnostics if warning.code not in excluded and warning.span is not None)
 
-    def _is_pruned(self, name: str) -> bool:
+    def _is_action_pruned(self, name: str) -> bool:
         sites = [
             site
             for action in self.kernel.system.actions
@@ -265,7 +265,7 @@ class CheckResultBuilder:
     def _check_temporal_properties(self) -> list[PropertyResult]:
         verdicts: list[tuple[Verdict, tuple[FairAction, ...]]] = []
         stopped = self.stopped
-        if self.temporal and (self.search.finished or self.search.is_at_limit) and self.search.levels:
+        if self.temporal and (self.search.is_fully_expanded or self.search.is_at_limit) and self.search.levels:
             # Imported lazily because loading NumPy takes longer than a small check.
             from quorate.search.liveness.liveness import LivenessChecker
 
@@ -320,7 +320,7 @@ def fault_result(trace: Trace) -> PropertyResult:
 
 
 def is_network_full(trace: Trace) -> bool:
-    """Return True if a step fails because a network is full. That capacity limits the search, not the design."""
+    """Return True if a trace ends in a network overflow, which is a limit of the search and not a design bug."""
     return trace.fault is not None and trace.fault.message.startswith(NETWORK_FULL)
 
 

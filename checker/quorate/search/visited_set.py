@@ -75,7 +75,7 @@ class VisitedSet:
 
     @property
     def hash_index(self) -> tuple[int, int]:
-        """The address and shift of the hash index, valid until the next `grow`."""
+        """The hash table's address and the right shift that maps a hash to a slot. Valid until the next `grow`."""
         return self._index.address, self._shift
 
     @property
@@ -85,7 +85,7 @@ class VisitedSet:
 
     def bytes_after_grow(self) -> int:
         """Return the peak of `memory_bytes` during the next `grow`."""
-        return self._array_bytes() + (_SLOT_BYTES << (32 - _next_shift(self._shift)))
+        return self._array_bytes() + (_SLOT_BYTES << (32 - _next_hash_shift(self._shift)))
 
     def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
         """Drop most duplicates among `count` states at `successors`, in place, and return how many remain.
@@ -113,7 +113,7 @@ class VisitedSet:
             self._index.address,
             self._shift,
             ctypes.byref(self._count),
-            self._max_count(),
+            self._max_states_before_grow(),
             successors,
             origins,
             hashes,
@@ -130,10 +130,10 @@ class VisitedSet:
             )
         if self.count >= self.capacity:
             raise MemoryError(f"the states do not fit in the {self._states.size:,} bytes reserved for them")
-        larger = _new_index(_next_shift(self._shift))
+        larger = _new_index(_next_hash_shift(self._shift))
         # The new index is rebuilt from the states alone, so the old one can be freed first.
         self._index.close()
-        self._index, self._shift = larger, _next_shift(self._shift)
+        self._index, self._shift = larger, _next_hash_shift(self._shift)
 
         def rehash_chunk(i: int) -> None:
             self._rehash(self._states.address, i, min(i + REHASH_CHUNK, self.count), larger.address, self._shift)
@@ -189,7 +189,7 @@ class VisitedSet:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _max_count(self) -> int:
+    def _max_states_before_grow(self) -> int:
         return min(self._index.size // _SLOT_BYTES * _LOAD_NUMERATOR // _LOAD_DENOMINATOR, self.capacity)
 
     def _array_bytes(self) -> int:
@@ -205,11 +205,11 @@ def estimate_memory(words: int, count: int) -> int:
     """Estimate the peak memory, in bytes, of a visited set with `count` states of `words` words."""
     shift = _INITIAL_SHIFT
     while shift > 0 and (1 << (32 - shift)) * _LOAD_NUMERATOR // _LOAD_DENOMINATOR <= count:
-        shift = _next_shift(shift)
+        shift = _next_hash_shift(shift)
     return (8 * words + 4) * count + (_SLOT_BYTES << (32 - shift)) + 2 * HUGE_PAGE
 
 
-def _next_shift(shift: int) -> int:
+def _next_hash_shift(shift: int) -> int:
     return shift - (2 if shift >= _LARGE_SHIFT else 1)
 
 

@@ -9,7 +9,7 @@ compared, so a hash collision cannot lose a state.
 from __future__ import annotations
 
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
-from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, Module, Value, boolean, i64
+from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, Module, Value, bool_constant, i64
 from quorate.codegen.llvm.vectors import copy_and_compare
 from quorate.codegen.property_memo import emit_table_hash, hash_multiplier
 from quorate.search.recent_state_cache import recent_cache_slots
@@ -84,7 +84,7 @@ class HashIndexEmitter:
         self.bits = b.sub(i64(32), shift)
         self.mask = b.sub(b.shl(i64(1), self.bits), i64(1))
 
-    def home_address(self, state_hash: Value) -> Value:
+    def home_slot_address(self, state_hash: Value) -> Value:
         return self.b.gep(self.address, self.b.lshr(state_hash, self.shift), I32)
 
     def load_slot(self, position: Value) -> Value:
@@ -122,11 +122,11 @@ class _ProbeSequence:
 
 
 def prefetch_state(index: HashIndexEmitter, store: Value, state_hash: Value, words: int) -> None:
-    """Emit a prefetch of the state in a hash's home slot, if the slot's hash bits match."""
+    """Emit a prefetch of the state in the first slot that a hash probes, if the slot's stored hash bits match."""
     b = index.b
     entry, matches = index.decode_slot(index.load_slot(b.lshr(state_hash, index.shift)), state_hash)
     state = b.gep(store, b.mul(b.sub(entry, i64(1)), i64(words)), inbounds=False)
-    b.prefetch(b.select(matches, state, index.home_address(state_hash)))
+    b.prefetch(b.select(matches, state, index.home_slot_address(state_hash)))
 
 
 def emit_probe(
@@ -153,7 +153,7 @@ def emit_probe(
 
 
 def _emit_duplicate_filter(module: Module, words: int) -> None:
-    """Emit the branch-free duplicate filter. It drops most successors, because neighboring states share them."""
+    """Emit a branch-free filter for recently seen successors. Most are repeats, since nearby states share them."""
     b, (successors, origins, count, hashes, recent) = begin_function(
         module, "filter_duplicates", I64, successors=POINTER, origins=POINTER, count=I64, hashes=POINTER, recent=POINTER
     )
@@ -186,7 +186,7 @@ def _emit_insert(module: Module, words: int) -> None:
     # A three-stage software pipeline overlaps each successor's two cache misses with the work on other successors.
     with b.for_range(0, b.add(pending, i64(INDEX_AHEAD))) as ahead:
         with b.if_(b.icmp_signed("<", ahead, pending)):
-            b.prefetch(slots.home_address(hash_at(ahead)))
+            b.prefetch(slots.home_slot_address(hash_at(ahead)))
         prefetched = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
         with b.if_(b.icmp_unsigned("<", prefetched, pending)):
             prefetch_state(slots, store, hash_at(prefetched), words)
@@ -218,14 +218,14 @@ def _emit_rehash(module: Module, words: int) -> None:
         with b.if_(b.icmp_signed(">=", b.sub(ahead, first), i64(REHASH_AHEAD))):
             hash32 = b.load(hash_address)
             probe, slot = _ProbeSequence(slots, hash32), slots.encode_slot(hash32, b.sub(ahead, i64(REHASH_AHEAD - 1)))
-            with b.region("inserted") as done, b.while_(lambda: boolean(True)):
+            with b.region("inserted") as done, b.while_(lambda: bool_constant(True)):
                 with b.if_(b.icmp_unsigned("==", slots.load_slot(probe.position.get()), i64(0))):
                     b.branch_if(b.store_if_zero(b.gep(index, probe.position.get(), I32), slot), done)
                 probe.advance()
         with b.if_(b.icmp_signed("<", ahead, end)):
             hash32 = emit_state_hash(b, load_state(b, store, ahead, words))
             b.store(hash32, hash_address)
-            b.prefetch(slots.home_address(hash32))
+            b.prefetch(slots.home_slot_address(hash32))
     b.ret_void()
 
 

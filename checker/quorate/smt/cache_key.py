@@ -26,5 +26,5 @@ def z3_version() -> str:
 
 
 def solver_cache_key(*folders: str) -> str:
-    """Return a key that changes with the z3 version, the source code in `folders` and the packages that it uses."""
+    """Return a cache key that changes with the z3 version, the source in `folders` and the packages that it uses."""
     return f"{z3_version()} {source_digest('compiler', 'data', 'smt', 'host', 'language', *folders)}"

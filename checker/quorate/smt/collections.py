@@ -104,7 +104,7 @@ def in_bitset(kind: Type, bitset: tuple[BoolTerm, ...], item: Value) -> BoolTerm
     """Encode membership in a bitset. Records are compared field by field, so that the comparisons are shared."""
     match kind:
         case RecordType():
-            return _contains_record(_field_sizes(kind), _rank_test(kind, item), bitset)
+            return _contains_record(_field_sizes(kind), _make_field_rank_test(kind, item), bitset)
         case UnionType():
             return or_(
                 *(
@@ -130,14 +130,16 @@ def _field_sizes(kind: RecordType) -> list[int]:
     return [field.cardinality for field in kind.fields.values()]
 
 
-def _rank_test(kind: RecordType, item: Value) -> RankTest:
-    """Return a memoized test of whether field `index` of `item` has a given rank; callers repeat each test often."""
+def _make_field_rank_test(kind: RecordType, item: Value) -> RankTest:
+    """Return a function (index, rank) that encodes whether that field of `item` has that rank. It is memoized because
+    callers repeat each test often."""
     fields = list(zip(kind.fields.values(), item, strict=True))
     return functools.cache(lambda index, rank: has_rank(*fields[index], rank))
 
 
 def _contains_record(sizes: Sequence[int], matches: RankTest, bitset: tuple[BoolTerm, ...], index: int = 0) -> BoolTerm:
-    """Encode membership in the slice of a bitset that the fields before `index` select."""
+    """Encode a record's membership by case analysis on its fields from `index` on. `bitset` is the slice that the
+    earlier fields select."""
     if index == len(sizes):
         return bitset[0]
     stride = len(bitset) // sizes[index]
@@ -157,7 +159,7 @@ def set_bit(
         return bitset
     match kind:
         case RecordType():
-            return _set_record_bit(_field_sizes(kind), _rank_test(kind, item), bitset, condition, present)
+            return _set_record_bit(_field_sizes(kind), _make_field_rank_test(kind, item), bitset, condition, present)
         case UnionType():
             result = list(bitset)
             for has_tag, option, bits, fields in _split_by_tag(kind, bitset, item):
@@ -360,7 +362,7 @@ def map_lookup(key_type: Type, cells: tuple[Value, ...], key: Value) -> Value:
 
 
 def _link_types(kind: Type) -> Iterator[tuple[int, RecordType]]:
-    """Yield the record type of each kind of link in an ordered network, after the index of its first queue."""
+    """Yield (index of first queue, record type) for each kind of sender-receiver link in an ordered network."""
     match kind:
         case UnionType():
             yield from ((kind.offsets[link.name], link) for link in kind.options)

@@ -32,7 +32,7 @@ from quorate.smt.type_encodings import (
     all_values,
     encoder_for,
     fit_to_type,
-    inject,
+    inject_into_union,
     int_bounds,
     out_of_range,
 )
@@ -109,7 +109,7 @@ class SymbolicEvaluator:
                 case ir.Make(_, fields):
                     return tuple(self.evaluate(field) for field in fields)
                 case ir.Display():
-                    return self.eval_display(node)
+                    return self.eval_collection_literal(node)
                 case ir.Slice():
                     return self.eval_slice(node)
                 case ir.Fold():
@@ -258,7 +258,7 @@ class SymbolicEvaluator:
                 self.fail_if(out_of_bounds, site)
                 return fit_to_type(target, value) if out_of_bounds is not True else int_bounds(target)[0]
             case RecordType(), UnionType():
-                return inject(target, source, value)
+                return inject_into_union(target, source, value)
             case UnionType(), MessageType():
                 position = source.variant_index(target.name)
                 self.fail_if(not_(int_eq(value.tag, position)), site)
@@ -274,15 +274,15 @@ class SymbolicEvaluator:
         with self.assuming(value.present):
             return Maybe(value.present, self.convert(value.value, source.of, target.of, site))
 
-    def eval_display(self, node: ir.Display) -> Value:
+    def eval_collection_literal(self, node: ir.Display) -> Value:
         kind: Any = node.type
         values = [self.evaluate(element) for element in node.elements]
         result = encoder_for(kind).zero()
         for value in values:
-            result = self.add_checked(kind, result, value, node.site)
+            result = self.add_element_checked(kind, result, value, node.site)
         return result
 
-    def add_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
+    def add_element_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
         """Return the collection with `value` added, and record a fault at `site` if it is full."""
         grown, full = (
             coll.append_item(kind, items, value) if isinstance(kind, SeqType) else coll.add_element(kind, items, value)
@@ -452,7 +452,7 @@ class SymbolicEvaluator:
         result = [encoder_for(kind).zero()]
 
         def collect(guard: BoolTerm) -> None:
-            extended = self.add_checked(kind, result[0], self.evaluate(node.element), node.site)
+            extended = self.add_element_checked(kind, result[0], self.evaluate(node.element), node.site)
             result[0] = merge(guard, extended, result[0])
 
         self.unroll_loops(node.loops, collect)

@@ -14,7 +14,7 @@ from quorate.language.types import BagType, MapType, SeqType, SetType, UnionType
 from quorate.smt import collections as coll
 from quorate.smt.expressions import SymbolicEvaluator
 from quorate.smt.terms import BoolTerm, and_, int_eq, not_, or_
-from quorate.smt.type_encodings import SymbolFactory, encoder_for, inject
+from quorate.smt.type_encodings import SymbolFactory, encoder_for, inject_into_union
 from quorate.smt.values import BoundedSequence, CannotEncode, Value, merge
 
 
@@ -171,7 +171,7 @@ class SymbolicExecutor(SymbolicEvaluator):
         kind: Any = node.target.type
         match node.operator, kind, arguments:
             case ("add", SetType() | BagType(), [item]) | ("append", SeqType(), [item]):
-                return self.add_checked(kind, old, item, node.site)
+                return self.add_element_checked(kind, old, item, node.site)
             case "discard", SetType() | BagType(), [item]:
                 return coll.discard_element(kind, old, item)
             case "pop", SeqType(), [index]:
@@ -255,7 +255,7 @@ def _receive_message(executor: SymbolicExecutor, action: ir.ActionIR, message: V
         return or_(*cases)
     union = kind.element
     assert isinstance(union, UnionType)
-    tagged = inject(union, union.options[domain.option], message)
+    tagged = inject_into_union(union, union.options[domain.option], message)
     if isinstance(kind, BagType):
         executor.states[0][action.receives] = coll.discard_element(kind, network, tagged)
     return coll.contains(kind, network, tagged)

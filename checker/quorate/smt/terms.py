@@ -49,20 +49,20 @@ def _mk_nary(constructor: Callable[..., Any], args: list[Any]) -> Any:
 
 
 def and_(*operands: BoolTerm) -> BoolTerm:
-    terms = _drop_neutral(operands, neutral=True)
+    terms = _drop_neutral_operands(operands, neutral=True)
     if terms is None:
         return False
     return True if not terms else terms[0] if len(terms) == 1 else _mk_nary(z3.Z3_mk_and, terms)
 
 
 def or_(*operands: BoolTerm) -> BoolTerm:
-    terms = _drop_neutral(operands, neutral=False)
+    terms = _drop_neutral_operands(operands, neutral=False)
     if terms is None:
         return True
     return False if not terms else terms[0] if len(terms) == 1 else _mk_nary(z3.Z3_mk_or, terms)
 
 
-def _drop_neutral(operands: tuple[BoolTerm, ...], *, neutral: bool) -> list[Any] | None:
+def _drop_neutral_operands(operands: tuple[BoolTerm, ...], *, neutral: bool) -> list[Any] | None:
     """Return the non-constant operands of an `and` or `or`, or None if a constant decides the result."""
     terms = []
     for operand in operands:
@@ -145,7 +145,7 @@ def _to_common_sort(x: IntTerm, y: IntTerm, width: int = 0) -> tuple[Any, Any]:
 
 
 def _is_numeral(x: Any) -> bool:
-    """Test for a z3 numeral. Comparisons put it first, as z3py does; otherwise some proofs take more solver steps."""
+    """Return True for a z3 numeral. Like z3py, we put numerals first in comparisons, which speeds up some proofs."""
     return isinstance(x, z3.IntNumRef | z3.BitVecNumRef)
 
 
@@ -207,7 +207,7 @@ def apply_operator(name: str, operands: list[Any], lo: int, hi: int) -> Any:
 
 
 class BitVectorOps:
-    """The primitives used by the z3 column of `OPERATORS`, over bit-vectors wide enough for every result."""
+    """The primitives from which `OPERATORS` builds z3 terms, over bit-vectors wide enough for every result."""
 
     def __init__(self, width: int) -> None:
         self.width = width
@@ -234,7 +234,7 @@ class BitVectorOps:
 
 
 class IntegerOps(BitVectorOps):
-    """The primitives used by the z3 column of `OPERATORS`, over unbounded integers."""
+    """The primitives from which `OPERATORS` builds z3 terms, over unbounded integers."""
 
     def __init__(self) -> None:
         super().__init__(0)

@@ -376,10 +376,10 @@ class UnionEncoder(TypeEncoder):
 
     def encode(self, value: Any) -> Value:
         tag = self.kind.variant_index(value._type.name)
-        return inject(self.kind, self.kind.options[tag], self.options[tag].encode(value))
+        return inject_into_union(self.kind, self.kind.options[tag], self.options[tag].encode(value))
 
     def zero(self) -> Value:
-        return inject(self.kind, self.kind.options[0], self.options[0].zero())
+        return inject_into_union(self.kind, self.kind.options[0], self.options[0].zero())
 
     def fresh(self, symbols: SymbolFactory, label: str) -> Value:
         tag = symbols.fresh_int(0, len(self.options) - 1, f"{label}#")
@@ -439,7 +439,7 @@ def reject_version_types(kind: Type) -> None:
         raise CannotEncode(f"proofs do not support {version.noun_phrase()}; use `quorate check`")
 
 
-def inject(kind: UnionType, message: RecordType, fields: Value) -> TaggedUnion:
+def inject_into_union(kind: UnionType, message: RecordType, fields: Value) -> TaggedUnion:
     """Wrap the fields of a message as a value of the union type `kind`."""
     tag = kind.variant_index(message.name)
     return TaggedUnion(tag, tuple(fields if index == tag else None for index in range(len(kind.options))))

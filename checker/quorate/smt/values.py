@@ -14,7 +14,7 @@ Value = Any
 
 
 class CannotEncode(QuorateError):  # noqa: N818 - reads well in `except`
-    """A construct with no SMT encoding. `site` identifies the innermost enclosing expression that has a site."""
+    """An error for a construct with no SMT encoding. `site` identifies the nearest enclosing source location."""
 
     exit_code = Exit.LOAD
     site: int | None = None
@@ -22,7 +22,7 @@ class CannotEncode(QuorateError):  # noqa: N818 - reads well in `except`
 
 @dataclass(frozen=True)
 class Maybe:
-    """An optional value. `value` is meaningful only if `present` holds, and may be None if it never does."""
+    """A symbolic optional: `value` is meaningful only when `present` holds, and may be None if it never holds."""
 
     present: BoolTerm
     value: Value

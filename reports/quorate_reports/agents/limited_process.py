@@ -46,7 +46,7 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
 
     async def watch_memory() -> None:
         nonlocal kill_reason
-        while tree.memory() <= limits.memory:
+        while tree.resident_bytes() <= limits.memory:
             await asyncio.sleep(MEMORY_POLL_SECONDS)
         kill_reason = f"it used more than {limits.memory // 1_000_000} MB of memory"
         tree.kill()

@@ -28,7 +28,7 @@ class ProjectRoot:
         return f"./{path.relative_to(self.root).as_posix()}"
 
     def resolve_model(self, spec: str) -> str:
-        """Return the spec of a model in the project folder or bundled with Quorate. Raises UsageError for any other."""
+        """Resolve a `FILE[:CLASS]` in the project or a bundled model's name. Raises UsageError for anything else."""
         path, name = split_spec(spec)
         if path in installed_model_names():
             return spec

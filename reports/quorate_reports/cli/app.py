@@ -104,7 +104,7 @@ def _dispatch(
 
 
 def _warn_about_local_copies(options: object, errors: TextPage) -> None:
-    """Warn if a name resolves to a shipped protocol although the current folder has a module of that name."""
+    """Warn if a model name selects a bundled protocol although the current folder has a module of the same name."""
     from quorate.language.loading.finder import find_local_module, installed_model_names, split_spec
 
     for spec in filter(None, [getattr(options, "model", None), *getattr(options, "suites", ())]):

@@ -58,7 +58,7 @@ def _split_partial_line(line: str) -> list[str]:
 
 
 def _complete_arguments(command: str, before: Sequence[str], prefix: str) -> Iterator[tuple[str, str]]:
-    """Yield the flags or values that may follow the arguments `before` of a command."""
+    """Yield the flags or values that may come next, given the arguments already typed (`before`)."""
     _, options = COMMANDS[command].load()
     by_flag = {flag: field for field in fields(options) for flag in field.metadata.get("flags", ())}
     arguments = [field for field in fields(options) if "flags" not in field.metadata]

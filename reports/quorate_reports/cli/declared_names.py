@@ -36,8 +36,8 @@ def read_declared_names(spec: str) -> DeclaredNames:
     if model is None:
         return DeclaredNames()
     ancestry = list(_walk_ancestry(*model))
-    parameters = dict.fromkeys(name for _, node in reversed(ancestry) for name in _assigned_from(node, PARAM_TYPES))
-    properties = (name for _, node in reversed(ancestry) for name in _body_properties(node))
+    parameters = dict.fromkeys(name for _, node in reversed(ancestry) for name in _attrs_set_by_call(node, PARAM_TYPES))
+    properties = (name for _, node in reversed(ancestry) for name in _properties_in_class_body(node))
     return DeclaredNames(tuple(parameters), tuple(dict.fromkeys((*properties, *_listed_properties(ancestry)))))
 
 
@@ -117,7 +117,7 @@ class _ModuleAst:
                     if isinstance(part, ast.Starred):
                         yield from self.names_in_list(part.value, depth)
                     else:
-                        yield _name_of(part)
+                        yield _bare_name(part)
             case ast.BinOp(left=left, right=right):
                 yield from self.names_in_list(left, depth)
                 yield from self.names_in_list(right, depth)
@@ -126,7 +126,7 @@ class _ModuleAst:
                     yield from parsed.names_in_list(ast.Name(name), depth - 1)
             case ast.Name(id=name) if depth:
                 assigns = [node for node in self.tree.body if isinstance(node, ast.Assign)]
-                values = [node.value for node in assigns if [_name_of(target) for target in node.targets] == [name]]
+                values = [node.value for node in assigns if [_bare_name(target) for target in node.targets] == [name]]
                 module, original = self.imports.get(name, ("", ""))
                 if values:
                     yield from self.names_in_list(values[-1], depth - 1)
@@ -134,8 +134,8 @@ class _ModuleAst:
                     yield from parsed.names_in_list(ast.Name(original), depth - 1)
 
     def main_model(self) -> tuple[_ModuleAst, ast.ClassDef] | None:
-        """Return the last class that has a base class and is not a broken variant."""
-        models = [node for node in self.classes.values() if node.bases and not _assigned_from(node, {"violates"})]
+        """Return the module's last subclass that is not a deliberately buggy variant of a model."""
+        models = [node for node in self.classes.values() if node.bases and not _attrs_set_by_call(node, {"violates"})]
         return (self, models[-1]) if models else None
 
 
@@ -148,27 +148,27 @@ def _walk_ancestry(module: _ModuleAst, node: ast.ClassDef, depth: int = 9) -> It
             yield from _walk_ancestry(*parent, depth - 1)
 
 
-def _assigned_from(node: ast.ClassDef, functions: set[str]) -> list[str]:
+def _attrs_set_by_call(node: ast.ClassDef, functions: set[str]) -> list[str]:
     """Return the class attributes that are assigned the result of a call to one of `functions`."""
     return [
         target.id
         for stmt in node.body
-        if isinstance(stmt, ast.Assign) and isinstance(stmt.value, ast.Call) and _name_of(stmt.value) in functions
+        if isinstance(stmt, ast.Assign) and isinstance(stmt.value, ast.Call) and _bare_name(stmt.value) in functions
         for target in stmt.targets
         if isinstance(target, ast.Name)
     ]
 
 
-def _body_properties(node: ast.ClassDef) -> Iterator[str]:
+def _properties_in_class_body(node: ast.ClassDef) -> Iterator[str]:
     """Yield the names of the properties in a class body, whether decorated methods or assignments."""
-    yield from _assigned_from(node, PROPERTY_KINDS)
+    yield from _attrs_set_by_call(node, PROPERTY_KINDS)
     for stmt in node.body:
-        if isinstance(stmt, ast.FunctionDef) and PROPERTY_KINDS & {_name_of(deco) for deco in stmt.decorator_list}:
+        if isinstance(stmt, ast.FunctionDef) and PROPERTY_KINDS & {_bare_name(deco) for deco in stmt.decorator_list}:
             yield stmt.name
         elif (
             isinstance(stmt, ast.Assign)
             and isinstance(stmt.value, ast.Name)
-            and _name_of(stmt.targets[0]) == stmt.value.id
+            and _bare_name(stmt.targets[0]) == stmt.value.id
         ):
             # `name = name` adopts a property that is defined outside the class.
             yield stmt.value.id
@@ -178,12 +178,12 @@ def _listed_properties(ancestry: list[tuple[_ModuleAst, ast.ClassDef]]) -> Itera
     """Yield the names in the class attribute `properties`; a subclass's list replaces the lists of its bases."""
     for module, node in ancestry:
         for stmt in node.body:
-            if isinstance(stmt, ast.Assign) and [_name_of(target) for target in stmt.targets] == ["properties"]:
+            if isinstance(stmt, ast.Assign) and [_bare_name(target) for target in stmt.targets] == ["properties"]:
                 yield from module.names_in_list(stmt.value)
                 return
 
 
-def _name_of(node: ast.expr) -> str:
+def _bare_name(node: ast.expr) -> str:
     """Return the unqualified name of a variable, attribute or callee, or "" for any other expression."""
     node = node.func if isinstance(node, ast.Call) else node
     return node.attr if isinstance(node, ast.Attribute) else node.id if isinstance(node, ast.Name) else ""

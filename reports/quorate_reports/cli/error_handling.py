@@ -61,7 +61,7 @@ def run_reporting_errors(
 
 
 class StoppedError(QuorateError):
-    """An interrupt or a lack of memory stopped the command before it had a result."""
+    """An error for a command that Ctrl-C or a lack of memory stopped before it had a result."""
 
     exit_code = Exit.INCONCLUSIVE
 

@@ -124,17 +124,19 @@ def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
     if model.parameters():
         page.blank()
         rows: list[list[Segment]] = [
-            [name, _default_text(p), p.allowed(), printable(p.doc) + (" (a bound)" if p.is_bound else "")]
+            [name, _format_default_value(p), p.allowed(), printable(p.doc) + (" (a bound)" if p.is_bound else "")]
             for name, p in model.parameters().items()
         ]
         page.table(["parameter", "default", "allowed", ""], rows, indent=2)
     if model.model_properties():
         page.blank()
-        rows = [[p.name, p.kind.replace("_", " "), printable(_one_line(p.doc))] for p in model.model_properties()]
+        rows = [
+            [p.name, p.kind.replace("_", " "), printable(_collapse_whitespace(p.doc))] for p in model.model_properties()
+        ]
         page.table(["property", "kind", ""], rows, indent=2)
     if model.model_lemmas():
         page.blank()
-        rows = [[lemma.name, printable(_one_line(lemma.doc))] for lemma in model.model_lemmas()]
+        rows = [[lemma.name, printable(_collapse_whitespace(lemma.doc))] for lemma in model.model_lemmas()]
         page.table(["lemma", ""], rows, indent=2)
     if model.expected is not None:
         page.blank()
@@ -190,11 +192,11 @@ def _to_json(value: Any) -> int | bool | str:
     return value if isinstance(value, int) else str(getattr(value, "value", value))
 
 
-def _default_text(param: Param) -> str:
+def _format_default_value(param: Param) -> str:
     return str(_to_json(param.default)).lower() if isinstance(param.default, bool) else str(_to_json(param.default))
 
 
-def _one_line(text: str) -> str:
+def _collapse_whitespace(text: str) -> str:
     return " ".join(text.split())
 
 

@@ -98,7 +98,7 @@ def max_time_option(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
 
 
 def folder_option() -> Any:
-    """Declare `--out`. If the field is named `folder`, it is checked for writability before the command runs."""
+    """Declare the `--out` option. If its field is named `folder`, writability is checked before the command runs."""
     help = "The folder for saved counterexamples.  [default: quorate-out/MODEL]"
     return option("--out", help, metavar="DIR", type=Path, group=OUTPUT, rerun=False)
 
@@ -111,8 +111,9 @@ TextOrJson: TypeAlias = Literal["text", "json"]
 
 
 def report_format(formats: Any = TextOrJson, *, has_schema: bool = True) -> Any:
-    """Declare `--format` with the choices of the `Literal` type `formats`, plus `schema`, which `app` handles. Give the
-    field the same type and match on it exhaustively, so that an unhandled format is a type error."""
+    """Declare the `--format` option with the choices of the `Literal` type `formats` and, if `has_schema`, `schema`,
+    which `app` handles. Annotate the field with that type and match on it exhaustively, so that an unhandled format is
+    a type error."""
     choices = (*get_args(formats), *(["schema"] if has_schema else []))
     schema = "; schema prints the JSON Schema of the json output" if has_schema else ""
     help = f"Output format: {', '.join(get_args(formats))}{schema}."
@@ -216,7 +217,8 @@ class _StoreOnceAction(argparse.Action):
 def shell_command(
     command: str, options: Any, parameters: Mapping[str, object] | None = None, *, syntax: shell.Shell | None = None
 ) -> str:
-    """Return the command line that reproduces a run, with `parameters` if given, by default for the user's shell."""
+    """Return the command line that reproduces a run, by default for the user's shell. `parameters`, if given, replace
+    its `-p` options."""
     if parameters is not None:
         texts = {
             name: str(value).lower() if isinstance(value, bool) else str(value) for name, value in parameters.items()

@@ -59,8 +59,8 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
     return ParameterGrid(tuple(swept), tuple(dict(zip(domains, values, strict=True)) for values in product))
 
 
-def split_unbounded(model: type[Model], options: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Split `-p` options into the names of the numeric parameters set to `any`, and the remaining options."""
+def split_unbounded_params(model: type[Model], options: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the names of the numeric parameters given as `-p NAME=any`, and the remaining `-p` options."""
     numeric = [*model._node_counts(), *(name for name, param in model.parameters().items() if param.choices is None)]
     free = {text: text.partition("=")[0].strip() for text in options if text.partition("=")[2].strip() == "any"}
     free = {text: name for text, name in free.items() if name in numeric}

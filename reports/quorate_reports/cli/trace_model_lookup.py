@@ -21,9 +21,9 @@ def trace_source(spec: str, faults: FaultBudgets | None) -> Source:
 def resolve_trace_model(
     trace: Trace, model: str | None, faults: FaultBudgets | None, *, hint: str
 ) -> tuple[str, FaultBudgets | None]:
-    """Return the model spec and the faults for a trace, preferring the user's to those that the trace records.
+    """Return the model and fault budgets for replaying a trace. The user's choices override the recorded ones.
 
-    Raises UsageError if the user must name the model. `hint` shows how, with `MODEL` as the placeholder for its spec.
+    Raises UsageError if the user must name the model. `hint` shows how, with `MODEL` as a placeholder.
     """
     source = trace.source
     if faults is None and source is not None and source.faults:

@@ -45,7 +45,7 @@ def wrap_spans(spans: Iterable[TextSpan], width: int = MAX_LINE_CHARS) -> list[S
 
 
 def _split_words(text: str, width: int) -> list[str]:
-    """Split `text` into words that keep their trailing space, chopping any that exceed an indented line."""
+    """Split `text` into words that keep their trailing space. A word too long for a line is broken into pieces."""
     words: list[str] = []
     for word in text.split(" "):
         words += [word[start : start + width - 4] for start in range(0, len(word), width - 4)] or [""]

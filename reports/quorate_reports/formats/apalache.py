@@ -56,9 +56,9 @@ def infer_type(values: Sequence[Data]) -> ApalacheType:
     present = [value for value in values if value is not None]
     if len(present) < len(values):
         inner = infer_type(present)
-        none = _tagged("None", UNIT)
+        none = _make_variant("None", UNIT)
         text = f"(None(UNIT) | Some({inner.name}))"
-        return ApalacheType(text, lambda value: none if value is None else _tagged("Some", inner.encode(value)))
+        return ApalacheType(text, lambda value: none if value is None else _make_variant("Some", inner.encode(value)))
     first = present[0] if present else ""
     if any(type(value) is not type(first) for value in present):
         raise ValueError("a variable holds values of different types, which Apalache cannot represent")
@@ -78,7 +78,7 @@ def infer_type(values: Sequence[Data]) -> ApalacheType:
     return _infer_collection_type(present) if next(iter(first), "").startswith("#") else _infer_record_type(present)
 
 
-def _tagged(tag: str, value: Any) -> dict[str, Any]:
+def _make_variant(tag: str, value: Any) -> dict[str, Any]:
     return {"tag": tag, "value": value}
 
 
@@ -116,4 +116,6 @@ def _infer_variant_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
     tags = dict.fromkeys(value["tag"] for value in values)
     fields = {tag: _infer_record_type([value["value"] for value in values if value["tag"] == tag]) for tag in tags}
     text = " | ".join(f"{tag}({kind.name})" for tag, kind in fields.items())
-    return ApalacheType(f"({text})", lambda value: _tagged(value["tag"], fields[value["tag"]].encode(value["value"])))
+    return ApalacheType(
+        f"({text})", lambda value: _make_variant(value["tag"], fields[value["tag"]].encode(value["value"]))
+    )

@@ -49,7 +49,7 @@ def check_annotations(result: CheckResult, spans: Mapping[str, Span], reproduce:
 
 
 def _is_preempted(verdict: Verdict, result: CheckResult) -> bool:
-    """Return True if a property is inconclusive only because the whole check is, or stopped at a violation."""
+    """Return True if a property is inconclusive only because the whole check is inconclusive or found a violation."""
     return isinstance(verdict, Inconclusive) and (verdict == result.verdict or isinstance(result.verdict, Violated))
 
 

@@ -53,7 +53,7 @@ def trace_to_itf(trace: Trace) -> dict[str, Any]:
 
 
 def reject_growing_loop(trace: Trace) -> None:
-    """Raise UsageError if versions grow around the trace's loop, since an ITF loop must return to the same state."""
+    """Raise UsageError if `Version` counters increase in a lasso's loop, since an ITF loop must repeat a state."""
     if trace.returns() and trace.steps[-1].state != trace.steps[trace.loop or 0].state:
         hint = "save it as .json, which `quorate show` reads"
         raise UsageError("ITF cannot represent this lasso, because Version values grow in its loop", hint=hint)

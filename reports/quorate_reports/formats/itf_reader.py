@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate.data.trace import Data, StepData, Trace
 from quorate_reports.formats.itf import ACTION_VAR, PICKS_VAR, UNIT
-from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, field, metadata_from_data
+from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field
 
 # The encodings that other tools use for the payload of a variant that has none.
 UNIT_FORMS = (UNIT, "U_OF_UNIT", {"tag": "UNIT"}, {"tag": "UNIT", "value": UNIT})
@@ -28,26 +28,26 @@ def trace_from_itf(data: Any) -> Trace:
     A trace from another tool gets the kind "run", which claims no violation. Its tuples become sequences, its variants
     without a payload become enum members, and `Some(x)` becomes `x`.
     """
-    meta = field(data, "#meta", dict, optional=True) or {}
-    quorate_meta = field(meta, "quorate", dict, optional=True)
-    types = field(meta, "varTypes", dict, optional=True)
+    meta = read_field(data, "#meta", dict, optional=True) or {}
+    quorate_meta = read_field(meta, "quorate", dict, optional=True)
+    types = read_field(meta, "varTypes", dict, optional=True)
     reader = _ItfReader(foreign=quorate_meta is None, sorts=None if types is None else set(_uninterpreted_types(types)))
     names = [name for name in reader.read_names(data, "vars") if name not in (ACTION_VAR, PICKS_VAR)]
     parameters = [name for name in reader.read_names(data, "params") if name not in names]
-    states = field(data, "states", list)
+    states = read_field(data, "states", list)
     if not states:
         raise ValueError("it has no states")
     steps = [reader.read_step(state, index, names) for index, state in enumerate(states)]
     quorate_meta = quorate_meta or {"kind": "run"}
-    loop = field(data, "loop", int, optional=True)
+    loop = read_field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
         raise ValueError(f"its loop starts at states[{loop}], but it has {len(steps)} states")
-    closing_step = field(quorate_meta, "back", dict, optional=True)
+    closing_step = read_field(quorate_meta, "back", dict, optional=True)
     is_open = reader.foreign and loop is not None and loop < len(steps) - 1 and steps[loop].state != steps[-1].state
     if loop is not None and (closing_step is not None or is_open):
         steps.append(replace(reader.read_action(closing_step or {}, len(steps)), state=steps[loop].state))
     return Trace(
-        model=field(meta, "source", str, optional=True) or "?",
+        model=read_field(meta, "source", str, optional=True) or "?",
         parameters={name: reader.read_field(states[0], name, "state 1") for name in parameters},
         steps=tuple(steps),
         loop=loop,
@@ -56,14 +56,14 @@ def trace_from_itf(data: Any) -> Trace:
 
 
 class _ItfReader:
-    """A decoder of ITF values. The forms in a `foreign` file, from another tool, map to Quorate's closest ones."""
+    """A decoder of ITF values. `foreign` marks a file from another tool, whose values get the closest Quorate types."""
 
     def __init__(self, *, foreign: bool, sorts: Collection[str] | None = None) -> None:
         """`sorts` are the names of the uninterpreted types, or None if the file does not declare its types."""
         self.foreign, self.sorts = foreign, sorts
 
     def read_names(self, data: Mapping[str, Any], key: str) -> list[str]:
-        names = field(data, key, list, optional=key == "params") or []
+        names = read_field(data, key, list, optional=key == "params") or []
         if not all(isinstance(name, str) for name in names):
             raise ValueError(f'"{key}" is not a list of strings')
         return list(names)
@@ -76,7 +76,7 @@ class _ItfReader:
         return replace(self.read_action(state, index), state=self.strip_module_paths(values))
 
     def strip_module_paths(self, values: dict[str, Data]) -> dict[str, Data]:
-        """Shorten a foreign file's names, such as `main::count::n` to `n`, unless the short names would collide."""
+        """Shorten another tool's qualified names, such as `main::count::n` to `n`, unless they would then collide."""
         names = [name.rpartition("::")[2] for name in values]
         return (
             dict(zip(names, values.values(), strict=True)) if self.foreign and len(set(names)) == len(names) else values
@@ -86,22 +86,22 @@ class _ItfReader:
         """Decode the step that led to a state, leaving the step's `state` empty."""
         context = f"states[{index}]"
         if not self.foreign:
-            meta = field(state, "#meta", dict, optional=True) or state
-            arguments = field(meta, "arguments", dict)
-            sent = field(meta, "sent", list, optional=True) or []
+            meta = read_field(state, "#meta", dict, optional=True) or state
+            arguments = read_field(meta, "arguments", dict)
+            sent = read_field(meta, "sent", list, optional=True) or []
             return StepData(
-                field(meta, "action", str, optional=True),
+                read_field(meta, "action", str, optional=True),
                 {name: self.read_field(arguments, name, context) for name in arguments},
                 {},
-                node=field(meta, "node", str, optional=True),
+                node=read_field(meta, "node", str, optional=True),
                 received=self.read_field(meta, "received", context) if "received" in meta else None,
                 sent=tuple(self.read_value(message, f"{context}: sent", MAX_NESTING_DEPTH) for message in sent),
-                failure=field(meta, "failure", str, optional=True),
-                is_tick=field(meta, "is_tick", bool, optional=True) or False,
-                is_guess=field(meta, "is_guess", bool, optional=True) or False,
+                failure=read_field(meta, "failure", str, optional=True),
+                is_tick=read_field(meta, "is_tick", bool, optional=True) or False,
+                is_guess=read_field(meta, "is_guess", bool, optional=True) or False,
             )
-        action = field(state, ACTION_VAR, str, optional=True)
-        picks = field(state, PICKS_VAR, dict, optional=True) or {}
+        action = read_field(state, ACTION_VAR, str, optional=True)
+        picks = read_field(state, PICKS_VAR, dict, optional=True) or {}
         chosen = {name: value for name, value in picks.items() if not _is_unit_variant(value, "None")}
         # The first state is initial, whatever the other tool calls its init action.
         return (
@@ -154,7 +154,7 @@ class _ItfReader:
         raise ValueError(f"{context} has a value in an unknown format: {_abbreviate(value)}")
 
     def is_uninterpreted(self, sort: str, value: str) -> bool:
-        """Return True if `VALUE_OF_SORT` is an uninterpreted value, and not an ordinary string like `OUT_OF_STOCK`."""
+        """Return True if a string like `a_OF_NODE` is a value of an uninterpreted type, unlike `OUT_OF_STOCK`."""
         return not value.isupper() if self.sorts is None else sort in self.sorts
 
     def read_variant(self, tag: str, payload: Any, read_nested: Any, context: str) -> Data:

@@ -39,7 +39,7 @@ def checks_to_junit(checks: Sequence[tuple[CheckResult, str] | ErroredCheck]) ->
     suites = list(root)
     for attribute in ("tests", "failures", "errors"):
         root.set(attribute, str(sum(int(suite.get(attribute, 0)) for suite in suites)))
-    root.set("time", _seconds(sum(float(suite.get("time", 0)) for suite in suites)))
+    root.set("time", _format_seconds(sum(float(suite.get("time", 0)) for suite in suites)))
     ET.indent(root)
     # ASCII output is valid UTF-8, as the header declares, whatever the encoding of the output stream.
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + str(ET.tostring(root, encoding="us-ascii"), "ascii") + "\n"
@@ -107,16 +107,16 @@ def _error_suite(check: ErroredCheck) -> ET.Element:
 def _new_suite(model: str, parameters: Mapping[str, Data], tests: int, seconds: float) -> ET.Element:
     name = format_model_call(model, parameters)
     counts = {"tests": str(tests), "failures": "0", "errors": "0", "skipped": "0"}
-    return ET.Element("testsuite", {"name": name, **counts, "time": _seconds(seconds)})
+    return ET.Element("testsuite", {"name": name, **counts, "time": _format_seconds(seconds)})
 
 
 def _add_case(suite: ET.Element, name: str, seconds: float) -> ET.Element:
     return ET.SubElement(
-        suite, "testcase", name=_xml_line(name), classname=suite.get("name", ""), time=_seconds(seconds)
+        suite, "testcase", name=_xml_line(name), classname=suite.get("name", ""), time=_format_seconds(seconds)
     )
 
 
-def _seconds(seconds: float) -> str:
+def _format_seconds(seconds: float) -> str:
     return f"{seconds:.3f}"
 
 

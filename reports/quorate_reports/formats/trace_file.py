@@ -61,14 +61,14 @@ def trace_from_data(data: Any) -> Trace:
         raise ValueError(
             f"its version is {data.get('version')!r}, but this release of Quorate reads version {FORMAT_VERSION}"
         )
-    steps = tuple(_step_from_data(step, index) for index, step in enumerate(field(data, "steps", list)))
+    steps = tuple(_step_from_data(step, index) for index, step in enumerate(read_field(data, "steps", list)))
     if not steps:
         raise ValueError("it has no steps")
-    loop = field(data, "loop", int, optional=True)
+    loop = read_field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
         raise ValueError(f"its loop starts at steps[{loop}], but it has {len(steps)} steps")
     return Trace(
-        model=field(data, "model", str),
+        model=read_field(data, "model", str),
         parameters=_read_values(data, "parameters"),
         steps=steps,
         loop=loop,
@@ -79,18 +79,18 @@ def trace_from_data(data: Any) -> Trace:
 def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
     """Parse the output of `metadata_to_data` into keyword arguments for `Trace`. Raises ValueError if malformed."""
     data = upgrade_legacy_metadata(data)
-    fault = field(data, "fault", dict, optional=True)
+    fault = read_field(data, "fault", dict, optional=True)
     return {
-        "kind": field(data, "kind", str),
-        "property": field(data, "property", str, optional=True),
+        "kind": read_field(data, "kind", str),
+        "property": read_field(data, "property", str, optional=True),
         "reasons": tuple(map(_fix_legacy_heading, read_strings(data, "reasons"))),
         "decided_by": read_decided_by(data),
-        "reproduce": field(data, "reproduce", str, optional=True),
+        "reproduce": read_field(data, "reproduce", str, optional=True),
         "source": source_from_data(data),
         "lanes": read_unique_names(data, "lanes"),
-        "doc": field(data, "doc", str, optional=True) or "",
+        "doc": read_field(data, "doc", str, optional=True) or "",
         "reads": read_unique_names(data, "reads"),
-        "is_stuck": field(data, "is_stuck", bool, optional=True) or False,
+        "is_stuck": read_field(data, "is_stuck", bool, optional=True) or False,
         "fault": None if fault is None else fault_from_data(fault),
         "hidden": read_unique_names(data, "hidden"),
     }
@@ -118,12 +118,14 @@ def source_to_data(source: Source | None) -> dict[str, Any] | None:
 
 def source_from_data(data: Mapping[str, Any]) -> Source | None:
     """Parse the optional `source` key of a trace. Raises ValueError if it is malformed."""
-    source = field(data, "source", dict, optional=True)
+    source = read_field(data, "source", dict, optional=True)
     if source is None:
         return None
-    faults = field(source, "faults", dict)
+    faults = read_field(source, "faults", dict)
     return Source(
-        field(source, "place", str), field(source, "name", str), {name: field(faults, name, int) for name in faults}
+        read_field(source, "place", str),
+        read_field(source, "name", str),
+        {name: read_field(faults, name, int) for name in faults},
     )
 
 
@@ -150,16 +152,18 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
 
 def fault_from_data(data: Mapping[str, Any]) -> Fault:
     """Parse the output of `fault_to_data`. Raises ValueError with a description of any malformed part."""
-    span = field(data, "span", dict, optional=True)
+    span = read_field(data, "span", dict, optional=True)
     span_keys = ("line", "column", "end_line", "end_column")
     return Fault(
-        kind=field(data, "kind", str),
-        message=field(data, "message", str),
-        action=field(data, "action", str),
+        kind=read_field(data, "kind", str),
+        message=read_field(data, "message", str),
+        action=read_field(data, "action", str),
         arguments=_read_values(data, "arguments"),
-        span=None if span is None else Span(field(span, "path", str), *(field(span, name, int) for name in span_keys)),
-        values=_require_string_values(field(data, "values", dict)),
-        title=field(data, "title", str, optional=True) or "",
+        span=None
+        if span is None
+        else Span(read_field(span, "path", str), *(read_field(span, name, int) for name in span_keys)),
+        values=_require_string_values(read_field(data, "values", dict)),
+        title=read_field(data, "title", str, optional=True) or "",
     )
 
 
@@ -173,13 +177,13 @@ def read_unique_names(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
 
 def read_strings(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
     """Return the optional list of strings under `key`. Raises ValueError for anything else."""
-    return _require_strings(field(data, key, list, optional=True) or [], key)
+    return _require_strings(read_field(data, key, list, optional=True) or [], key)
 
 
 def read_decided_by(data: Mapping[str, Any]) -> tuple[StatePath, ...]:
-    """Return the state paths under `decided_by`, each a nonempty list of strings. Raises ValueError otherwise."""
+    """Read `decided_by`, the paths of the state components that determine the verdict. Raises ValueError if invalid."""
     key = "decided_by"
-    paths = field(data, key, list, optional=True) or []
+    paths = read_field(data, key, list, optional=True) or []
     if not all(isinstance(path, list) and path for path in paths):
         raise ValueError(f'"{key}" is not a list of state paths')
     return tuple(_require_strings(path, key) for path in paths)
@@ -202,28 +206,28 @@ def _step_from_data(data: Any, index: int) -> StepData:
         raise ValueError(f"steps[{index}] is not an object")
     try:
         return StepData(
-            field(data, "action", str, optional=True),
+            read_field(data, "action", str, optional=True),
             _read_values(data, "arguments"),
             _read_values(data, "state"),
-            node=field(data, "node", str, optional=True),
+            node=read_field(data, "node", str, optional=True),
             received=_require_message(data.get("received"), "received"),
-            sent=tuple(_require_message(item, "sent") for item in field(data, "sent", list, optional=True) or ()),
-            failure=field(data, "failure", str, optional=True),
-            is_tick=field(data, "is_tick", bool, optional=True) or False,
-            is_guess=field(data, "is_guess", bool, optional=True) or False,
-            title=field(data, "title", str, optional=True) or "",
+            sent=tuple(_require_message(item, "sent") for item in read_field(data, "sent", list, optional=True) or ()),
+            failure=read_field(data, "failure", str, optional=True),
+            is_tick=read_field(data, "is_tick", bool, optional=True) or False,
+            is_guess=read_field(data, "is_guess", bool, optional=True) or False,
+            title=read_field(data, "title", str, optional=True) or "",
         )
     except ValueError as error:
         raise ValueError(f"steps[{index}]: {error}") from None
 
 
 def _require_message(value: Any, key: str) -> Data:
-    if not _is_data_form(value, MAX_NESTING_DEPTH):
+    if not _is_trace_value(value, MAX_NESTING_DEPTH):
         raise ValueError(f'"{key}" has a message in an unknown format')
     return value
 
 
-def field(data: Mapping[str, Any], key: str, expected: type, *, optional: bool = False) -> Any:
+def read_field(data: Mapping[str, Any], key: str, expected: type, *, optional: bool = False) -> Any:
     """Return `data[key]`, or None if it is `optional` and absent. Raises ValueError unless it has the expected type."""
     value = data.get(key)
     if value is None and optional:
@@ -234,33 +238,35 @@ def field(data: Mapping[str, Any], key: str, expected: type, *, optional: bool =
 
 
 def _read_values(data: Mapping[str, Any], key: str) -> dict[str, Data]:
-    """Return the mapping under `key`. Raises ValueError unless all its values are in data form."""
-    values: dict[str, Data] = field(data, key, dict)
+    """Return the mapping under `key`. Raises ValueError unless every value is a valid serialized model value."""
+    values: dict[str, Data] = read_field(data, key, dict)
     for name, value in values.items():
-        if not _is_data_form(value, MAX_NESTING_DEPTH):
+        if not _is_trace_value(value, MAX_NESTING_DEPTH):
             raise ValueError(f'"{key}": {name} has a value in an unknown format')
     return values
 
 
-def _is_data_form(value: Any, depth: int) -> bool:
-    """Return True if a value is in data form and nested no deeper than `depth`."""
+def _is_trace_value(value: Any, depth: int) -> bool:
+    """Return True if `value` is a valid serialized model value, nested no deeper than `depth`."""
     if depth == 0:
         return False
     match value:
         case None | bool() | int() | str():
             return True
         case list():
-            return all(_is_data_form(item, depth - 1) for item in value)
+            return all(_is_trace_value(item, depth - 1) for item in value)
         case {"#map": pairs, **rest}:
             return (
                 not rest
                 and isinstance(pairs, list)
-                and all(isinstance(pair, list) and len(pair) == 2 and _is_data_form(pair, depth - 1) for pair in pairs)
+                and all(
+                    isinstance(pair, list) and len(pair) == 2 and _is_trace_value(pair, depth - 1) for pair in pairs
+                )
             )
         case {"#set": items, **rest} | {"#bag": items, **rest}:
-            return not rest and isinstance(items, list) and _is_data_form(items, depth)
+            return not rest and isinstance(items, list) and _is_trace_value(items, depth)
         case dict():
-            return all(not name.startswith("#") and _is_data_form(item, depth - 1) for name, item in value.items())
+            return all(not name.startswith("#") and _is_trace_value(item, depth - 1) for name, item in value.items())
         case _:
             return False
 
@@ -281,7 +287,7 @@ def sanitize_file_name(text: str) -> str:
 
 
 def _fix_legacy_heading(reason: str) -> str:
-    """Correct the heading that earlier releases saved above conditions that all hold."""
+    """Replace the incorrect heading "not all of these hold:" that earlier releases saved in a trace's explanation."""
     bindings, heading, _ = reason.partition("not all of these hold:")
     if not heading:
         return reason

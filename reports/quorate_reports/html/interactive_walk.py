@@ -45,7 +45,7 @@ class StepChoice:
 
 @dataclass(frozen=True)
 class BlockedAction:
-    """An action with disabled argument choices: (call, reason) pairs for the first few, and a count of the rest."""
+    """An action that is disabled for some arguments, with (call, reason) pairs for a few and a count of the rest."""
 
     action: str
     reasons: tuple[tuple[str, str], ...]
@@ -101,7 +101,7 @@ class ModelExplorer:
             raise UsageError("invalid path", hint="write step indices separated by dots, such as 0.3.1")
         return tuple(map(int, parts))
 
-    def follow(self, path: ChoicePath) -> Execution:
+    def follow_path(self, path: ChoicePath) -> Execution:
         """Return the execution along a path. Raises UsageError if the model has no such path."""
         if path[0] >= len(self.initial_states):
             raise UsageError(f"initial state {path[0]} is out of range 0..{len(self.initial_states) - 1}")
@@ -117,7 +117,8 @@ class ModelExplorer:
         return run
 
     def next(self, path: ChoicePath, state: State) -> NextStepMenu:
-        """List the steps from `state`, which ends `path`, and the disabled actions. Idle and pruned steps sort last."""
+        """Return the outgoing steps and disabled actions of `state`, the state at the end of `path`. Idle and pruned
+        steps sort last."""
         blocked = [self._explain_blocked(state, action.name) for action in self.model.actions if action.kind != "init"]
         choices = sorted(self._step_choices(path, state), key=lambda step: (step.cut is not None, step.is_idle))
         return NextStepMenu(tuple(choices), tuple(action for action in blocked if action.reasons))
@@ -166,7 +167,7 @@ class ModelExplorer:
         return tuple(path)
 
     def trace(self, run: Execution) -> Trace:
-        """Convert an execution to a trace of kind "walk", which makes no claim about any property."""
+        """Convert an execution to a plain trace (kind "walk") that is neither a counterexample nor a witness."""
         return replace(self._participants.trace("walk", None, run), reads=self._property_reads)
 
 

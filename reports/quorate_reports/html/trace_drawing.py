@@ -11,15 +11,15 @@ from quorate_reports.diagrams.sequence.diagram import Highlight, SequenceDiagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_inline_svg
 
 
-def diagram_markup(diagram: SequenceDiagram) -> Markup:
+def diagram_to_inline_svg(diagram: SequenceDiagram) -> Markup:
     """Render a sequence diagram as inline SVG. The elements of a step carry its number in `data-row`."""
     # Safe as Markup, because the SVG renderer escapes all text.
     return Markup(sequence_to_inline_svg(diagram))
 
 
-def walk_markup(trace: Trace, *, is_violation: bool) -> Markup:
-    """Render the explorer's walk as inline SVG, highlighting the last row as the current or the violating state."""
+def walk_to_inline_svg(trace: Trace, *, is_violation: bool) -> Markup:
+    """Render the user's steps in the explorer as inline SVG, highlighting the last state as current or violating."""
     diagram = build_diagram(trace)
     highlight: Highlight = "bad" if is_violation else "here"
     rows = (*diagram.rows[:-1], replace(diagram.rows[-1], highlight=highlight))
-    return diagram_markup(replace(diagram, rows=rows))
+    return diagram_to_inline_svg(replace(diagram, rows=rows))

@@ -15,7 +15,7 @@ from quorate_reports.formats.trace_file import trace_file_stem, trace_to_data
 from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.state_table import StateTable, build_state_tables
-from quorate_reports.html.trace_drawing import diagram_markup
+from quorate_reports.html.trace_drawing import diagram_to_inline_svg
 from quorate_reports.text.values import Change, format_step, format_value, printable
 from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import WITNESS_KINDS
@@ -23,10 +23,10 @@ from quorate_reports.text.wording import WITNESS_KINDS
 
 @dataclass(frozen=True)
 class StepView:
-    """A step's label, its changes, the resulting state, and the steps possible `next`.
+    """Template data for one step of a trace: its label, changes, resulting state and possible `next` steps.
 
-    A failing step has no resulting state and so no tables. `mark` is "bad", "good", "loop" or empty. A step with a
-    title already describes its effect.
+    `tables` shows the state, and is empty for a failing step. `mark` is "bad", "good", "loop" or empty. `has_title`
+    means that the label is a custom title, which already describes the changes.
     """
 
     label: str
@@ -100,7 +100,7 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None) -
         is_false=diagram.is_false,
         source="" if fault is None else _fault_excerpt(fault),
         values=() if fault is None else tuple((printable(name), printable(value)) for name, value in fault.values),
-        drawing=diagram_markup(diagram),
+        drawing=diagram_to_inline_svg(diagram),
         data=trace_to_data(trace),
     )
 
@@ -109,7 +109,7 @@ def _build_step_views(trace: Trace, explorer: ModelExplorer | None) -> tuple[Ste
     last = len(trace.steps) - 1
     views, view = [], StateView.default(trace)
     path = None if explorer is None else explorer.find_path(trace)
-    states = explorer.follow(path).states if explorer is not None and path is not None else ()
+    states = explorer.follow_path(path).states if explorer is not None and path is not None else ()
     for index, step in enumerate(trace.steps):
         before = trace.shown(index - 1) if index else None
         changes = view.changes_at(index) if index else ()

@@ -26,13 +26,14 @@ GUTTER_WIDTH = 11
 
 
 def suspicious_conditions(result: CheckResult) -> list[Covered]:
-    """Return the conditions with suspicious coverage, with those that were never false last."""
+    """Return the conditions whose coverage suggests a modeling error, listing those that were never false last."""
     points = [point for point in result.coverage if point.suspicion]
     return sorted(points, key=lambda point: point.suspicion == "never false")
 
 
 def write_coverage_table(page: TextPage, result: CheckResult) -> None:
-    """Write a table of the first suspicious conditions, headed "so far" if the search is incomplete."""
+    """Write a table of the first few conditions with suspicious coverage, headed "so far" if the search is
+    incomplete."""
     points = suspicious_conditions(result)
     if not points:
         return

@@ -62,7 +62,7 @@ def write_statistics(page: TextPage, result: CheckResult) -> None:
     if result.symmetry is not None:
         page.line(("symmetry  ", DIM), format_symmetry(result.symmetry), hang=10)
     if result.audit is not None:
-        _write_audit(page, result.audit)
+        _write_cross_check_summary(page, result.audit)
 
 
 def _format_liveness_time(result: CheckResult) -> str:
@@ -83,7 +83,7 @@ def _format_z3_wait(result: CheckResult) -> str:
     )
 
 
-def _write_audit(page: TextPage, audit: Audit) -> None:
+def _write_cross_check_summary(page: TextPage, audit: Audit) -> None:
     size = "all" if audit.all else "a sample of"
     page.line(
         ("audit   ", DIM),
@@ -132,7 +132,7 @@ def detailed_verdict(prop: PropertyResult) -> tuple[str, str]:
 
 
 def verdict_remark(prop: PropertyResult) -> str:
-    """Explain a property's verdict or z3's objection to it, if needed. Violations are explained with their traces."""
+    """Explain a property's verdict or why z3 did not prove it, if needed. Violations are explained by their traces."""
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
         return "true in every type-correct state" + (f"; it can fail with {hint}" if hint else "")

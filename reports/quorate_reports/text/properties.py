@@ -22,7 +22,7 @@ MIN_SUMMARY_WIDTH = 16
 
 @dataclass(frozen=True)
 class PropertyGroup:
-    """The properties under one heading. `noun` and `plural` count them in a sentence; `remark` follows the heading."""
+    """The properties under one report heading, with the `noun` and `plural` for their kind and a `remark` to show."""
 
     title: str
     noun: str

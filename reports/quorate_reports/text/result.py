@@ -182,7 +182,7 @@ def _vacuous_headline(result: CheckResult) -> str:
 
 
 def _success_headline(result: CheckResult) -> str:
-    """Return the headline of a passing check. Reachability checks appear only if there is no other property."""
+    """Return the headline of a passing check. It mentions reachability properties only if there are no others."""
     states = f"({pluralize(result.states.distinct, 'state')})"
     is_bounded = isinstance(result.verdict, HoldsWithinBounds)
     holding = [prop for prop in result.properties if prop.kind not in REACHABILITY_KINDS]

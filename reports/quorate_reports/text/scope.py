@@ -24,7 +24,7 @@ def format_statistics(result: CheckResult) -> str:
 
 
 def scope_lines(result: CheckResult, width: int) -> list[str]:
-    """Return the lines that qualify the verdicts. The line about bounds is shortened to fit `width` columns."""
+    """Return the report lines on vacuity, proofs, symmetry and bounds. The bounds line is cut to `width` columns."""
     if result.blocked:
         # In this case the report lists no properties.
         return list(filter(None, [_format_bounds_line(result, width)]))

@@ -78,7 +78,7 @@ def _rendered_length(page: TextPage, row: TraceLine, call_width: int) -> int:
 
 
 def _call_column_width(widths: Sequence[int], max_width: int) -> int:
-    """Choose the width of the call column. Longer calls get their own line; if most do, the column stays narrow."""
+    """Return the width of the column of action calls, which stays narrow if most calls need their own line anyway."""
     fitting = [width for width in widths if width <= min(MAX_CALL_WIDTH, max_width)]
     few_fit = 2 * len(fitting) < len(widths)
     return max((width for width in fitting if not few_fit or width <= NARROW_CALL_WIDTH), default=NARROW_CALL_WIDTH)
@@ -145,7 +145,7 @@ def _truncate_value(text: str) -> str:
 
 
 def _dim_if_unread(trace: Trace, variable: str, text: str) -> Segment:
-    """Dim `text` if the property reads other variables but not `variable`."""
+    """Dim `text` if the property is known to read other variables but not `variable`."""
     return text if variable in trace.reads or not trace.reads else (text, DIM)
 
 

@@ -15,7 +15,7 @@ def printable(text: str) -> str:
 
 
 def format_value(data: Data) -> str:
-    """Format a value in data form (see `quorate.data.trace`) on one line: `{s1: LEADER}`, `Vote(src=s1, term=1)`."""
+    """Format a serialized value (see `quorate.data.trace`) on one line: `{s1: LEADER}`, `Vote(src=s1, term=1)`."""
     match data:
         case list():
             return f"[{_format_items(data)}]"
@@ -118,7 +118,7 @@ def diff_states(old: Mapping[str, Data], new: Mapping[str, Data]) -> tuple[Chang
     for name in dict.fromkeys([*old, *new]):
         path = printable(name)
         if name not in old or name not in new:
-            changes += _added_or_removed(name, path, old, new, name)
+            changes += _diff_added_or_removed_key(name, path, old, new, name)
         else:
             changes += _diff_values(name, path, old[name], new[name])
     return tuple(changes)
@@ -155,10 +155,10 @@ def _diff_entries(
         if key in old and key in new:
             yield from _diff_values(variable, entry_path, old[key], new[key])
         else:
-            yield from _added_or_removed(variable, entry_path, old, new, key)
+            yield from _diff_added_or_removed_key(variable, entry_path, old, new, key)
 
 
-def _added_or_removed(
+def _diff_added_or_removed_key(
     variable: str, path: str, old: Mapping[Data, Data], new: Mapping[Data, Data], k: Data
 ) -> list[Change]:
     return [

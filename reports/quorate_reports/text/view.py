@@ -32,7 +32,7 @@ class StateView:
         return cls(tuple(map(trace.shown, range(len(trace.steps)))), clock=elapsed_ticks(trace))
 
     def changes_at(self, number: int) -> tuple[Change, ...]:
-        """Return the unpinned changes of step `number` or, for a clock tick, the new time and the expired timers."""
+        """Return step `number`'s changes to unpinned variables or, for a clock tick, the time and expired timers."""
         changes = diff_states(self.states[number - 1], self.states[number])
         if self.clock and self.clock[number] > self.clock[number - 1]:
             before, now = map(str, self.clock[number - 1 : number + 1])

@@ -231,9 +231,9 @@ def format_symmetry(symmetry: Symmetry) -> str:
 
 
 def has_false_condition(trace: Trace) -> bool:
-    """Return True if the first of a trace's reasons is a false condition, which reports prefix with `false:`.
+    """Return True if a trace's explanation starts with a false condition, which reports prefix with `false:`.
 
-    Otherwise the reason is a true statement: a heading, or a step that the refined model does not allow.
+    Other explanations start with a true statement: a heading, or a step that the refined model does not allow.
     """
     if not trace.reasons or trace.fault is not None or trace.kind in (*WITNESS_KINDS, "refines"):
         return False

@@ -13,7 +13,7 @@ import pytest
 from quorate.codegen.llvm import backend
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import NO_OPTIMIZE, CompiledModule, compile_module, load_cached
-from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Module, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Module, bool_constant, i64
 from quorate.data.errors import InternalError
 
 I = ctypes.c_int64  # noqa: E741
@@ -72,7 +72,7 @@ def test_unreachable_code_after_a_return_has_no_effect() -> None:
         with negative:
             b.ret(i64(-1))
             late = b.variable(I64, i64(5))
-            with b.if_(boolean(True)):
+            with b.if_(bool_constant(True)):
                 b.ret(late.get())
         with other:
             b.ret(n)

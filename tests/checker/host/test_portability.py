@@ -32,7 +32,7 @@ def test_quoting_for_powershell_and_cmd(word, powershell, cmd):
 def test_a_posix_shell_runs_the_printed_command(tmp_path):
     (folder := tmp_path / "it's here").mkdir()
     command = shell.with_env_var("SEED", "a b;$c", shell.join_command(["sh", "-c", 'echo "$SEED"; pwd']))
-    output = subprocess.check_output(shell.in_folder(str(folder), command), shell=True, text=True)
+    output = subprocess.check_output(shell.with_working_dir(str(folder), command), shell=True, text=True)
     assert output.splitlines() == ["a b;$c", str(folder)]
 
 

@@ -76,7 +76,7 @@ def test_a_process_tree_includes_descendants_outside_the_process_group():
     with subprocess.Popen([sys.executable, "-c", parent], stdout=subprocess.PIPE, start_new_session=True) as process:
         tree = ProcessTree(process.pid)
         process.stdout.readline()
-        memory = tree.memory()
+        memory = tree.resident_bytes()
         tree.kill()
         assert process.communicate(timeout=60) == (b"", None)
     assert memory > 50_000_000

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.data.results import ActionCoverage
 from quorate.data.verdict import Violated
-from quorate_reports.commands.check.notes import untaken_note
+from quorate_reports.commands.check.notes import untaken_actions_note
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.details import write_details
 
@@ -161,11 +161,11 @@ def test_note_lists_actions_never_taken(quorate, watched):
 
 def test_note_omits_action_disabled_by_parameter(bounded):
     actions = (ActionCoverage("fired", 1, 1), ActionCoverage("off", 0, 0, is_off=True))
-    assert untaken_note(replace(bounded, actions=actions)) is None
+    assert untaken_actions_note(replace(bounded, actions=actions)) is None
 
 
 def test_note_appears_only_for_passing_verdict(holding, violated, stopped):
-    assert untaken_note(holding) is not None
+    assert untaken_actions_note(holding) is not None
     assert isinstance(violated.verdict, Violated)
-    assert untaken_note(violated) is None
-    assert untaken_note(stopped) is None
+    assert untaken_actions_note(violated) is None
+    assert untaken_actions_note(stopped) is None

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.data.reasons.advice import SuggestedCommand
 from quorate.data.verdict import Violated
-from quorate_reports.commands.check.notes import untaken_note
+from quorate_reports.commands.check.notes import untaken_actions_note
 from quorate_reports.commands.check.sweep import write_sweep
 from quorate_reports.text.console import COLOR_ESCAPES, MONOCHROME_ESCAPES, TextPage
 from quorate_reports.text.details import write_details
@@ -28,7 +28,7 @@ def test_trace_matches_golden(request, golden, name, width):
 @pytest.mark.parametrize("name", ["holding", "bounded", "violated", "beside"])
 def test_check_report_matches_golden(request, golden, name, width):
     result = request.getfixturevalue(name)
-    notes = [note for note in [untaken_note(result)] if note]
+    notes = [note for note in [untaken_actions_note(result)] if note]
     text = check_to_text(
         result, notes=notes, next_steps=[SuggestedCommand("raise bound", "quorate check model -p n=9")], width=width
     )

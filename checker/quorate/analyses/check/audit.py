@@ -52,10 +52,10 @@ def audit_search(
             auditor.compare_steps(i)
             auditor.compare_properties(i, claimed)
             audited.append(i)
-        if count <= MAX_AUDITED_STATES and search.finished:
+        if count <= MAX_AUDITED_STATES and search.is_fully_expanded:
             auditor.compare_counts()
         invariants = [i for i, prop in claimed.items() if prop.kind == "invariant"]
-        confirmed.extend(_z3_confirm(build, properties, invariants, list(map(auditor.state, ids)), deadline))
+        confirmed.extend(_confirm_with_z3(build, properties, invariants, list(map(auditor.state, ids)), deadline))
         finished = True
     steps = sum(len(auditor.completed_steps(i)) for i in audited)
     seconds = time.perf_counter() - start
@@ -84,31 +84,31 @@ class _InterpreterAuditor:
         return [step for step in self.all_steps(state_id) if step.state is not None]
 
     def compare_steps(self, state_id: int) -> None:
-        """Check that no step fails, every allowed successor was visited, and the parent has a step to this state."""
+        """Check that no step from a state fails, its allowed successors were visited, and its parent leads to it."""
         store, codec = self.search.store, self.search.kernel.codec
         for step in self.all_steps(state_id):
             if step.fault is not None:
-                self._fail(f"{step.action} fails ({step.fault.message})", state_id)
+                self._raise_mismatch(f"{step.action} fails ({step.fault.message})", state_id)
         for new in self._allowed_successors(state_id):
             if store.find(codec.encode(new)) < 0:
-                self._fail(f"there is a step whose successor is missing from the search:\n{new}", state_id)
+                self._raise_mismatch(f"there is a step whose successor is missing from the search:\n{new}", state_id)
         parent, state = store.parent(state_id), self.state(state_id)
         if parent != NO_PARENT and state not in self._allowed_successors(parent):
-            self._fail("no step leads to the state from its recorded parent", state_id)
+            self._raise_mismatch("no step leads to the state from its recorded parent", state_id)
 
     def compare_properties(self, state_id: int, claimed: dict[int, Property]) -> None:
         """Check that each property has the value in this state that the search reported."""
         state = self.state(state_id)
         for position, prop in claimed.items():
             if prop.kind == "invariant" and not self._evaluate(prop, state_id, state):
-                self._fail(f"{prop.name} is violated", state_id)
+                self._raise_mismatch(f"{prop.name} is violated", state_id)
             unwitnessed = prop.kind == "reachable" and position not in self.search.stats.witnesses
             if unwitnessed and self._evaluate(prop, state_id, state):
-                self._fail(f"{prop.name} is reached", state_id)
+                self._raise_mismatch(f"{prop.name} is reached", state_id)
             if prop.kind == "step_invariant":
                 for new in self._allowed_successors(state_id):
                     if not self._evaluate(prop, state_id, state, new):
-                        self._fail(f"{prop.name} is violated by the step to this successor:\n{new}", state_id)
+                        self._raise_mismatch(f"{prop.name} is violated by the step to this successor:\n{new}", state_id)
 
     def _allowed_successors(self, state_id: int) -> list[State]:
         """Return the successors of a state that satisfy all constraints."""
@@ -121,7 +121,7 @@ class _InterpreterAuditor:
         try:
             return bool(prop(*map(self.model.at, states)))
         except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-            self._fail(f"{prop.name} fails ({type(error).__name__}: {error})", state_id)
+            self._raise_mismatch(f"{prop.name} fails ({type(error).__name__}: {error})", state_id)
 
     def compare_counts(self) -> None:
         """Check the search's step count for each action, and its total of pruned steps."""
@@ -133,24 +133,24 @@ class _InterpreterAuditor:
         native = Counter(step.action for step in steps if step.state is not None)
         for name in reported:
             if native[name] != reported[name]:
-                self._fail(f"{name} has {native[name]:,} steps, but {reported[name]:,} in the search")
+                self._raise_mismatch(f"{name} has {native[name]:,} steps, but {reported[name]:,} in the search")
         cuts = sum(step.cut for step in steps)
         if cuts != sum(stats.cuts):
-            self._fail(f"bounds prune {cuts:,} steps, but {sum(stats.cuts):,} in the search")
+            self._raise_mismatch(f"bounds prune {cuts:,} steps, but {sum(stats.cuts):,} in the search")
 
-    def _fail(self, detail: str, state_id: int | None = None) -> NoReturn:
+    def _raise_mismatch(self, detail: str, state_id: int | None = None) -> NoReturn:
         where = "" if state_id is None else f"\nin the state:\n{self.state(state_id)}"
         raise InternalError(f"the audit disagrees with the search: in CPython, {detail}{where}", hint=BUG_REPORT_HINT)
 
 
-def _z3_confirm(
+def _confirm_with_z3(
     build: ModelBuild,
     properties: Sequence[Property],
     invariants: Sequence[int],
     states: Sequence[State],
     deadline: Deadline,
 ) -> Iterator[int]:
-    """Yield the size of each batch of states that z3 shows to satisfy the invariants, or raise InternalError."""
+    """Confirm with z3 that states satisfy the invariants, yielding each batch's size. Raises InternalError if not."""
     import z3
 
     from quorate.smt.encoding import ModelEncoding

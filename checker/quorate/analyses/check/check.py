@@ -119,7 +119,7 @@ def check(
         from quorate.analyses.check.scenario_check import ScenarioChecker
 
         result = ScenarioChecker(build, along, options, _run_check).run(properties)
-        return _flag_vacuous(result, build, properties, options)
+        return _flag_vacuous_invariants(result, build, properties, options)
 
 
 def _run_check(build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions) -> CheckResult:
@@ -145,18 +145,18 @@ def _run_check(build: ModelBuild, properties: Sequence[str] | None, options: Sea
         if prover is not None and options.z3_time is not None:
             timeout = 0.0 if isinstance(result.verdict, Violated) else options.z3_time
             result = attach_proofs(result, prover.wait_for_proofs(timeout), build.model, search)
-        result = _flag_vacuous(result, build, properties, options)
+        result = _flag_vacuous_invariants(result, build, properties, options)
         if options.audit:
             result = _with_audit(result, run)
         if options.with_digest:
-            result = replace(result, digest=_digest_search(search, build.cache_dir))
+            result = replace(result, digest=_digest_visited_states(search, build.cache_dir))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
 
 
-def _flag_vacuous(
+def _flag_vacuous_invariants(
     result: CheckResult, build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions
 ) -> CheckResult:
-    """With `z3_time`, mark the invariants that cannot fail, unless there is a counterexample to report instead."""
+    """Mark the invariants that can never fail. Do nothing if `z3_time` is unset or the check found a violation."""
     if not options.z3_time or isinstance(result.verdict, Violated) or options.interrupted():
         return result
     from quorate.analyses.check.vacuity.vacuity import vacuous_invariants, with_vacuity
@@ -181,7 +181,7 @@ def _validate_store_options(options: SearchOptions, properties: Sequence[Propert
         )
 
 
-def _digest_search(search: ExploredSpace, cache_dir: Path) -> str:
+def _digest_visited_states(search: ExploredSpace, cache_dir: Path) -> str:
     """Return the digest of all states that a search discovered, weighting each representative by its orbit size."""
     # Imported lazily because it loads the code generator.
     from quorate.analyses.check.state_digest import digest_states

@@ -67,16 +67,20 @@ class ScenarioChecker:
         return None if self.deadline is None else max(MIN_SECONDS, self.deadline - time.perf_counter())
 
     def _needs_recheck(self, item: PropertyResult) -> bool:
-        """Return True if a violation or witness precedes the end of the scenario. Runtime errors always count."""
+        """Return True if a violation or witness (not a runtime error) was found before the scenario was complete."""
         trace = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
         is_goal = any(item.name == prop.name for prop in self.scenario.goals)
         return trace is not None and not is_goal and item.kind != "fault" and self.scenario.is_incomplete(trace)
 
     def _recheck(self, item: PropertyResult, prop: Property | None) -> PropertyResult:
-        """Return a property's result after testing whether its early violation or witness can complete the scenario."""
+        """Return a property's result, counting a violation or witness only if the scenario can still be completed."""
         if prop is not None and prop.kind in ("invariant", "reachable"):
             return self._recheck_state_property(item, prop)
-        if isinstance(item.verdict, Violated) and item.kind == "step_invariant" and self._can_end(item.verdict.trace):
+        if (
+            isinstance(item.verdict, Violated)
+            and item.kind == "step_invariant"
+            and self._can_finish(item.verdict.trace)
+        ):
             return replace(item, verdict=Violated(self.scenario.strip_trace(item.verdict.trace)))
         return replace(item, verdict=Inconclusive(FailsOutsideScenario()))
 
@@ -98,7 +102,7 @@ class ScenarioChecker:
                 return replace(item, verdict=verdict)
         return replace(item, verdict=Vacuous(NeverReached(within_bounds=True)) if prop.kind == "reachable" else Holds())
 
-    def _can_end(self, trace: Trace) -> bool:
+    def _can_finish(self, trace: Trace) -> bool:
         """Return True if the scenario can be completed from the last state of a trace."""
         model = self.scenario.model
         kernel = kernel_for_build(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))

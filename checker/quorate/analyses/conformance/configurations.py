@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias
 
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine
-from quorate.execution.state_estimation import EstimateLimit
+from quorate.execution.state_estimation import CandidateStateLimit
 
 CallSet: TypeAlias = frozenset[tuple[int, PackedArgs]]
 """A set of pending calls, as pairs of slot and the arguments that the model chose."""
@@ -23,7 +23,7 @@ SilentStep: TypeAlias = tuple[int | None, Event, PackedArgs, Hashable]
 
 
 class Configuration(NamedTuple):
-    """A model state, the pending calls `linearized` to reach it, and those that may have run as pure `reads`."""
+    """A model state, plus the pending calls that already took effect (`linearized`) or may have run as `reads`."""
 
     state: Hashable
     linearized: CallSet = frozenset()
@@ -31,7 +31,7 @@ class Configuration(NamedTuple):
 
 
 class ConfigEdge(NamedTuple):
-    """A step and the configuration it starts from. `slot` is set if the step belongs to a pending call."""
+    """A step out of the configuration `source`. `slot` identifies the pending call that took the step, if any."""
 
     source: Configuration
     arguments: PackedArgs
@@ -40,7 +40,7 @@ class ConfigEdge(NamedTuple):
 
 
 class ConfigSet:
-    """The configurations possible between two events, and the pending `calls` by slot. Interned by the monitor."""
+    """The monitor configurations possible between two events, and the pending `calls`. Instances are interned."""
 
     __slots__ = ("calls", "configs")
 
@@ -58,13 +58,13 @@ def as_config_set(position: Position) -> ConfigSet:
 
 
 class SilentClosure:
-    """A breadth-first search of the configurations that hidden actions and pending calls reach from a set.
+    """A breadth-first search of the configurations reachable by silent steps: hidden actions and pending calls.
 
     `parents` maps each configuration to the edge that reached it, or to None for a starting one. `roots` maps each
-    starting configuration to its original in the set, before further reads were added.
+    starting configuration to its form in `start`, before any read-only calls were added to it.
     """
 
-    def __init__(self, engine: StepEngine, hidden: list[Event], start: ConfigSet, limit: EstimateLimit) -> None:
+    def __init__(self, engine: StepEngine, hidden: list[Event], start: ConfigSet, limit: CandidateStateLimit) -> None:
         self.engine, self.start, self.limit = engine, start, limit
         self.silent_events = [*((None, event) for event in hidden), *start.calls.items()]
         self.parents: dict[Configuration, ConfigEdge | None] = {}
@@ -100,7 +100,7 @@ class SilentClosure:
         return self._read_cache[key]
 
     def _enqueue(self, config: Configuration, edge: ConfigEdge | None) -> Configuration:
-        """Extend a configuration with the reads that its state allows, enqueue it if it is new, and return it."""
+        """Add the read-only calls enabled in a configuration's state, enqueue the result if new, and return it."""
         state, linearized, reads = config
         if self.start.calls:
             possible = self._possible_reads(state, linearized)
@@ -162,8 +162,8 @@ def configs_after(
     return reached
 
 
-def drop_subsumed(configs: Iterable[Configuration]) -> tuple[Configuration, ...]:
-    """Drop each configuration whose reads are a subset of those of an otherwise equal configuration."""
+def drop_subsumed_configs(configs: Iterable[Configuration]) -> tuple[Configuration, ...]:
+    """Drop each configuration that differs from another only in having a subset of its read-only calls."""
     groups: dict[tuple[Hashable, CallSet], list[Configuration]] = {}
     for config in configs:
         group = groups.setdefault((config.state, config.linearized), [])

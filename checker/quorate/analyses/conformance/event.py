@@ -11,9 +11,9 @@ from quorate.analyses.conformance.inferred_steps import LogExplanation
 from quorate.analyses.conformance.normalize_values import normalize_value
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.reasons.conformance import (
-    NoSuchArguments,
+    ArgumentOutOfType,
+    ArgumentsUnavailable,
     NoSuchMessage,
-    NoSuchValue,
     RejectionReason,
     StateDiffers,
     StepBlocked,
@@ -23,7 +23,7 @@ from quorate.data.trace import Data
 from quorate.execution.explain_property import show_value
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.ignore_guards import force_step
-from quorate.execution.partial_state_match import mismatched_parts, mismatches, observation_key, partially_matches
+from quorate.execution.partial_state_match import mismatched_names, mismatched_parts, observation_key, partially_matches
 from quorate.execution.state_estimation import MAX_POSSIBLE_STATES
 from quorate.execution.step_patterns import resolve_value
 from quorate.language.model import Model
@@ -62,7 +62,7 @@ class Event:
 
     def mismatches(self, state: State) -> list[str]:
         """Return the variables of `state` that contradict the observed state."""
-        return list(mismatches(state.to_data(), self.state)) if self.state else []
+        return list(mismatched_names(state.to_data(), self.state)) if self.state else []
 
     def matches_args(self, arguments: Mapping[str, Any]) -> bool:
         actual = {name: value_to_data(value) for name, value in arguments.items()}
@@ -71,12 +71,12 @@ class Event:
 
 @dataclass(frozen=True)
 class ConformanceFailure:
-    """The first `event` that the model cannot follow, after `event_count` events that it could.
+    """A report of the first `event` that the model forbids, which follows `event_count` accepted events.
 
     `samples` holds a few of the `state_count` possible states, and `enabled` the steps enabled in the first of them.
     `closest` is the best-matching step, attempted in the state `before`: it is blocked, fails, or reaches a state whose
     `mismatched` variables contradict the observation. If there is no such step, `no_step_reason` explains why.
-    `node_id` identifies the slice in a per-node check, and `explanation` holds the inferred steps if requested.
+    `node_id` identifies the node in a per-node check, and `explanation` holds the inferred steps if requested.
     """
 
     event: Event
@@ -157,7 +157,7 @@ class EventInterpreter:
         action, argument or variable, and UnboundIdError for a program id.
         """
         if event.key not in self._cache:
-            converted = self.convert(event, self.parse_node)
+            converted = self.convert_values(event, self.parse_node)
             if len(self._cache) >= MAX_CACHED_EVENTS:
                 self._cache.clear()
             is_unchanged = observation_key((event.action, *converted)) == event.key
@@ -165,8 +165,8 @@ class EventInterpreter:
         cached = self._cache[event.key]
         return event if cached is None else Event(event.line, event.action, *cached, event.text)
 
-    def convert(self, event: Event, parse_node: NodeResolver) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
-        """Return the arguments and the state of an event in data form."""
+    def convert_values(self, event: Event, parse_node: NodeResolver) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
+        """Return an event's arguments and state, coerced to the model's types where possible."""
         data = event.normalized()
         self.validate_names(data)
         kinds = {} if event.action not in self.actions else self.actions[event.action].arg_types
@@ -191,8 +191,8 @@ class EventInterpreter:
         for name, kind in action.arguments.items():
             value = event.arguments.get(name)
             if name in event.arguments and not any(partially_matches(kind.to_data(v), value) for v in kind.values()):
-                return NoSuchValue(value, kind.describe())
-        return NoSuchArguments()
+                return ArgumentOutOfType(value, kind.describe())
+        return ArgumentsUnavailable()
 
     # -- diagnosis
 
@@ -242,7 +242,7 @@ class EventInterpreter:
 
 
 def _reject_versions(kinds: Mapping[str, Type], values: Mapping[str, Any], prefix: str) -> None:
-    """Raise ParameterError for a value that holds a version, which a model numbers differently from a program."""
+    """Raise ParameterError if a value contains a version number, because model and program number them differently."""
     for name in values:
         for version in version_types(kinds[name]):
             message = (
@@ -256,6 +256,7 @@ def _format_step(step: Transition) -> str:
 
 
 def _convert(kinds: Mapping[str, Type], values: Mapping[str, Any], parse_node: NodeResolver) -> dict[str, Any]:
+    """Coerce each named value to its declared type, keeping values that cannot be coerced."""
     converted = dict(values)
     for name, kind in kinds.items():
         if name in converted:

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.observation_masks import FieldMaskReader, KnownBits, NoMatchingValue
+from quorate.analyses.conformance.observation_masks import FieldMaskEncoder, KnownBits, NoMatchingValue
 from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import StateLayout
 from quorate.data.errors import InternalError
@@ -117,7 +117,7 @@ class CompiledEngine:
         system = compile_model(model, ())
         self.model, self.kernel = model, MatchingStepKernel(system, default_cache_dir())
         self._state_reader = _make_mask_reader(self.kernel.layout, system.variables)
-        self._arguments: dict[str | None, list[tuple[int, FieldMaskReader]]] = {}
+        self._arguments: dict[str | None, list[tuple[int, FieldMaskEncoder]]] = {}
         for index, action in enumerate(system.actions):
             reader = _make_mask_reader(self.kernel.arguments[index], self.kernel.argument_types[index])
             self._arguments.setdefault(action.name, []).append((index, reader))
@@ -184,8 +184,10 @@ MATCH_NO_STATE = KnownBits(0, 1)
 
 
 class EventMasks(NamedTuple):
-    """An event as bit masks: `state_bits` for the successor (`state_bytes` in the kernel's format), and an argument
-    mask for each candidate in `actions`, by index. `is_exact` means that the masks capture the whole event."""
+    """An observed event, encoded as bit masks. `is_exact` means that the masks capture the whole event.
+
+    `state_bits` masks the successor (`state_bytes`, for the kernel). `actions` holds (action index, argument mask).
+    """
 
     state_bits: KnownBits
     state_bytes: bytes
@@ -197,8 +199,8 @@ def _mask_to_bytes(bits: KnownBits, words: int) -> bytes:
     return bits.mask.to_bytes(8 * words, "little") + bits.value.to_bytes(8 * words, "little")
 
 
-def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]) -> FieldMaskReader:
-    return FieldMaskReader({name: (layout.offsets[name], kind) for name, kind in variables})
+def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]) -> FieldMaskEncoder:
+    return FieldMaskEncoder({name: (layout.offsets[name], kind) for name, kind in variables})
 
 
 def replay_step(model: Model, engine: StepEngine, old: Any, action: str, packed: PackedArgs, new: Any) -> Transition:

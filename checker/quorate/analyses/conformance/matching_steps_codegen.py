@@ -38,7 +38,7 @@ PackedStep: TypeAlias = tuple[bytes, bytes]
 
 
 class MatchingStepEmitter(ActionEmitter):
-    """The emitter of `follow_K(job)` for one action."""
+    """An emitter of the function `follow_K(job)`, which finds the steps of action K that match an observed event."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
         super().__init__(module, system, layout, number, CoveragePlan(0, ()), name="follow")
@@ -97,7 +97,7 @@ def argument_types(action: ir.ActionIR) -> tuple[tuple[str, Type], ...]:
 
 
 class MatchingStepKernel:
-    """The compiled `follow_K` functions of a model, and their buffers."""
+    """The compiled functions that find each action's steps matching an observed event, and their buffers."""
 
     def __init__(self, system: ir.System, cache_dir: Path | None) -> None:
         """Compile the kernel or load it from the cache. Raises LoadError if an action has too many choices."""

@@ -19,7 +19,7 @@ from quorate.analyses.conformance.configurations import (
     SilentClosure,
     as_config_set,
     configs_after,
-    drop_subsumed,
+    drop_subsumed_configs,
 )
 from quorate.analyses.conformance.event import ConformanceFailure, Event, EventInterpreter
 from quorate.analyses.conformance.id_binding import IdBindings, UnboundIdError
@@ -35,7 +35,7 @@ from quorate.data.errors import LoadError, NothingCheckedError
 from quorate.data.reasons.conformance import describe_rejection
 from quorate.data.trace import Fault, Trace
 from quorate.execution.participants import Participants
-from quorate.execution.state_estimation import EstimateLimit
+from quorate.execution.state_estimation import CandidateStateLimit
 from quorate.language.model import Model
 from quorate.language.parsing.values import resolve_node_name
 from quorate.language.state import State
@@ -68,7 +68,7 @@ class MonitorAutomaton:
         """True once any run has referred to a node by a program id."""
 
     def initial_position(self) -> Position:
-        """Return the position at which a run begins, compiling the model first if that now pays off."""
+        """Return the automaton state in which a run begins, first compiling the model if `should_compile` is true."""
         if self.should_compile:
             self.compile()
         return self.intern([Configuration(self.engine.pack(state)) for state in self.initial])
@@ -112,7 +112,7 @@ class MonitorAutomaton:
         self.transitions.clear()
 
     def intern(self, configs: Sequence[Configuration], calls: Mapping[int, Event] = NO_CALLS) -> Position:
-        """Return the canonical position for these configurations and pending calls."""
+        """Return the one shared automaton state for the given configurations and pending calls."""
         if len(configs) == 1 and not calls:
             return configs[0].state
         key = frozenset(configs), tuple((slot, event.key) for slot, event in calls.items())
@@ -136,7 +136,7 @@ class RuntimeMonitor:
     ) -> None:
         """`max_history` is the number of recent events retained for `trace`; None retains all of them."""
         self.dfa = dfa
-        self.limit = EstimateLimit("report more of the state, or hide fewer actions", interrupted)
+        self.limit = CandidateStateLimit("report more of the state, or hide fewer actions", interrupted)
         self.position = dfa.initial_position()
         self.engine = dfa.engine
         self._history: deque[tuple[Position, Event, int | None]] = deque(maxlen=max_history)
@@ -155,7 +155,7 @@ class RuntimeMonitor:
 
     @property
     def config_count(self) -> int:
-        """The number of configurations tracked, excluding those that only further silent steps would reach."""
+        """The number of configurations tracked, excluding those reachable only by hidden actions or pending calls."""
         return len(as_config_set(self.position).configs)
 
     def possible_states(self, slot: int | None = None) -> list[State]:
@@ -168,9 +168,9 @@ class RuntimeMonitor:
         """Begin a call that takes effect atomically before it returns. `event.line` becomes its id for `observe`."""
         pending = as_config_set(self.position).calls
         self._slots[event.line] = slot = next(slot for slot in count() if slot not in pending)
-        self.begin_in_slot(event, slot)
+        self.begin_call_in_slot(event, slot)
 
-    def begin_in_slot(self, event: Event, slot: int) -> None:
+    def begin_call_in_slot(self, event: Event, slot: int) -> None:
         current = as_config_set(self.position)
         self.position = self.dfa.intern(current.configs, {**current.calls, slot: self._interpret(event)})
 
@@ -209,7 +209,9 @@ class RuntimeMonitor:
     def _interpret(self, event: Event) -> Event:
         """Convert an event to the model's values, replacing any program ids with node names."""
         if self.dfa.has_ids:
-            return Event(event.line, event.action, *self.dfa.interpreter.convert(event, self.ids.bind), event.text)
+            return Event(
+                event.line, event.action, *self.dfa.interpreter.convert_values(event, self.ids.bind), event.text
+            )
         try:
             return self.dfa.interpreter.interpret(event)
         except UnboundIdError:
@@ -223,7 +225,7 @@ class RuntimeMonitor:
             self._interpret(event)
 
     def _split_event(self, event: Event) -> tuple[Event, ...]:
-        """Split an event into its step and its state observation if silent steps may happen between them."""
+        """Split an event into an action and a state observation if hidden actions or calls may run in between."""
         if event.action is None or not (self.dfa.hidden or as_config_set(self.position).calls):
             return (event,)
         return Event(event.line, event.action, event.arguments), Event(event.line, None, {}, event.state)
@@ -235,10 +237,10 @@ class RuntimeMonitor:
         if after is CACHE_MISS:
             if len(cache) >= MAX_CACHE_ENTRIES:
                 self.dfa.clear_caches()
-            after = cache[key] = self._compute_next(position, event, slot)
+            after = cache[key] = self._compute_next_position(position, event, slot)
         return after
 
-    def _compute_next(self, position: Position, event: Event, slot: int | None) -> Position | None:
+    def _compute_next_position(self, position: Position, event: Event, slot: int | None) -> Position | None:
         dfa, engine = self.dfa, self.engine
         if event.action in dfa.interpreter.arguments and not dfa.hidden:
             # Fast path: without hidden actions or pending calls, no silent step can precede the event.
@@ -252,7 +254,9 @@ class RuntimeMonitor:
         # Convert values only on the slow path, because most programs already report them in the model's form.
         event = dfa.interpreter.interpret(event)
         current = as_config_set(position)
-        configs = drop_subsumed(configs_after(self._closure(current), event, slot, dfa.is_read_only(event, slot)))
+        configs = drop_subsumed_configs(
+            configs_after(self._closure(current), event, slot, dfa.is_read_only(event, slot))
+        )
         calls = {other: call for other, call in current.calls.items() if other != slot}
         return dfa.intern(configs, calls) if configs else None
 
@@ -273,7 +277,7 @@ class RuntimeMonitor:
     # -- trace reconstruction
 
     def trace(self, max_steps: int | None = None) -> Trace:
-        """Reconstruct the run as a model trace, or about its last `max_steps`, ending with any forbidden step."""
+        """Return the run, or about its last `max_steps` steps, as a model trace ending with any forbidden step."""
         model, target = self.dfa.model, self.failure.before if self.failure is not None else None
         closure = self._full_closure()
         end = next(c for c in closure.parents if target is None or self.engine.unpack(c.state) == target)

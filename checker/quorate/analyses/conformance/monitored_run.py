@@ -90,9 +90,9 @@ class MonitoredRun(logging.Handler):
             return
         opening = self._pending.pop(event.ends, None)
         if opening is None:
-            self._check(event)
+            self._check_event(event)
         else:
-            self._check(opening.merge_with_end(event), opening.line)
+            self._check_event(opening.merge_with_end(event), opening.line)
 
     def observe(self, report: Mapping[str, Any]) -> None:
         if self._error is None:
@@ -100,7 +100,7 @@ class MonitoredRun(logging.Handler):
                 action, state = action_name(report["action"]), report.get("state", NO_OBSERVED_STATE)
                 if not isinstance(state, Mapping):
                     self._reject_positional_argument(action, state)
-                self._check(Event(self._reports + 1, action, report["arguments"], state), report.get("returns"))
+                self._check_event(Event(self._reports + 1, action, report["arguments"], state), report.get("returns"))
 
     def _reject_positional_argument(self, action: str, value: Any) -> NoReturn:
         """Raise UsageError for an action argument that was passed to `step` in the position of the state."""
@@ -119,7 +119,7 @@ class MonitoredRun(logging.Handler):
                     self._monitor.begin_call(Event(call_id, action_name(action), arguments))
             return call_id
 
-    def _check(self, event: Event, call_id: int | None = None) -> None:
+    def _check_event(self, event: Event, call_id: int | None = None) -> None:
         self._reports += 1
         if self.on_action is not None and event.action is not None:
             self.on_action(event.action)

@@ -12,7 +12,14 @@ from operator import getitem
 from typing import Any, NamedTuple, TypeAlias
 
 from quorate.codegen.packing.codec import decode, encode
-from quorate.codegen.packing.layout import cell_layout, field_offset, header, is_narrow, occupied_bits, payload_offset
+from quorate.codegen.packing.layout import (
+    cell_layout,
+    field_offset,
+    header_bits,
+    is_narrow,
+    occupied_bits,
+    payload_offset,
+)
 from quorate.data.trace_values import message_fields
 from quorate.execution.partial_state_match import normalize_observation
 from quorate.language.types import (
@@ -52,7 +59,7 @@ MAPPING_TYPES = dict, Mapping
 """`dict` comes first so that `isinstance` usually avoids the slow ABC check."""
 
 
-class FieldMaskReader:
+class FieldMaskEncoder:
     """A translator from observed fields to known bits, for a record, a map, an action's arguments or a state.
 
     Observations repeat, so the mask is cached per shape (field names and Python types), and the bits per scalar value.
@@ -132,7 +139,7 @@ def bits_reader_for(kind: Type) -> BitsReader:
     return functools.partial(_scalar_bits, kind)
 
 
-def _complete_bits(kind: Type, value: Any) -> KnownBits:
+def _fully_known_bits(kind: Type, value: Any) -> KnownBits:
     return KnownBits((1 << occupied_bits(kind)) - 1, encode(kind, value), is_complete=True)
 
 
@@ -147,7 +154,7 @@ def _scalar_bits(kind: Type, observed: Any) -> KnownBits:
     # Compare the types too, because 1 == True in Python.
     if type(data) is not type(observed) or data != observed:
         raise NoMatchingValue
-    return _complete_bits(kind, value)
+    return _fully_known_bits(kind, value)
 
 
 def _merge_bits(parts: list[tuple[int, KnownBits]], count: int) -> KnownBits:
@@ -163,13 +170,13 @@ def _merge_bits(parts: list[tuple[int, KnownBits]], count: int) -> KnownBits:
 
 def _option_bits(kind: OptionType, observed: Any) -> KnownBits:
     if observed is None:
-        return NO_KNOWN_BITS if isinstance(kind.of, OptionType) else _complete_bits(kind, None)
+        return NO_KNOWN_BITS if isinstance(kind.of, OptionType) else _fully_known_bits(kind, None)
     inner = known_bits(kind.of, observed)
     if not is_narrow(kind):
         offset = payload_offset(kind)
         return KnownBits(1 | inner.mask << offset, 1 | inner.value << offset, inner.is_exact, inner.is_complete)
     # A narrow option stores the value's code plus one, so partial bits of the value do not carry over.
-    return _complete_bits(kind, decode(kind.of, inner.value)) if inner.is_complete else NO_KNOWN_BITS
+    return _fully_known_bits(kind, decode(kind.of, inner.value)) if inner.is_complete else NO_KNOWN_BITS
 
 
 def _union_bits(kind: UnionType, observed: Any) -> KnownBits:
@@ -185,7 +192,7 @@ def _union_bits(kind: UnionType, observed: Any) -> KnownBits:
 
 def _header_bits(kind: SeqType | UnionType, number: int) -> KnownBits:
     """Return the bits that store a sequence's length or a union's tag."""
-    offset, width = header(kind)
+    offset, width = header_bits(kind)
     return KnownBits((1 << width) - 1 << offset, number << offset, is_complete=True)
 
 
@@ -193,7 +200,7 @@ def _matches_tag(message: MessageType, observed: Any) -> bool:
     return isinstance(observed, MAPPING_TYPES) and observed.get("tag", message.name) == message.name
 
 
-def _record_bits(kind: RecordType, fields: FieldMaskReader, observed: Any) -> KnownBits:
+def _record_bits(kind: RecordType, fields: FieldMaskEncoder, observed: Any) -> KnownBits:
     if not isinstance(observed, MAPPING_TYPES):
         raise NoMatchingValue
     if isinstance(kind, MessageType):
@@ -203,8 +210,8 @@ def _record_bits(kind: RecordType, fields: FieldMaskReader, observed: Any) -> Kn
     return fields.known_bits(observed)
 
 
-def _record_reader(kind: RecordType) -> FieldMaskReader:
-    return FieldMaskReader({name: (field_offset(kind, name), part) for name, part in kind.fields.items()})
+def _record_reader(kind: RecordType) -> FieldMaskEncoder:
+    return FieldMaskEncoder({name: (field_offset(kind, name), part) for name, part in kind.fields.items()})
 
 
 def _map_bits(kind: MapType, observed: Any) -> KnownBits:
@@ -214,10 +221,10 @@ def _map_bits(kind: MapType, observed: Any) -> KnownBits:
 
 
 @functools.cache
-def _map_reader(kind: MapType) -> FieldMaskReader:
+def _map_reader(kind: MapType) -> FieldMaskEncoder:
     """Return the reader for a map's entries, keyed by the strings that a log uses for the keys."""
     keys = enumerate(kind.key_type.values())
-    return FieldMaskReader(
+    return FieldMaskEncoder(
         {str(kind.key_type.to_data(key)): (cell_layout(kind).offset(index), kind.value_type) for index, key in keys}
     )
 
@@ -227,7 +234,7 @@ def _sequence_bits(kind: SeqType, observed: Any) -> KnownBits:
         raise NoMatchingValue
     items = [known_bits(kind.element, item) for item in observed]
     if all(item.is_complete for item in items):
-        return _complete_bits(kind, kind.check([decode(kind.element, item.value) for item in items]))
+        return _fully_known_bits(kind, kind.check([decode(kind.element, item.value) for item in items]))
     parts = [(cell_layout(kind).offset(index), item) for index, item in enumerate(items)]
     return _merge_bits([*parts, (0, _header_bits(kind, len(items)))], len(parts) + 2)
 
@@ -246,4 +253,4 @@ def _collection_bits(kind: SetType | BagType, observed: Any) -> KnownBits:
         raise NoMatchingValue from None
     if len(value) != len(elements):
         raise NoMatchingValue
-    return _complete_bits(kind, value)
+    return _fully_known_bits(kind, value)

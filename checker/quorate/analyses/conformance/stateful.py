@@ -67,7 +67,7 @@ class AdapterCall:
 
 
 class EnabledCalls:
-    """A cache of the adapter calls that the model enables at each monitor position."""
+    """A cache of the adapter calls that the model allows in each state of the conformance monitor."""
 
     def __init__(self, adapter: type[Adapter]) -> None:
         self.adapter, self.implemented = adapter, implemented_actions(adapter)
@@ -105,7 +105,7 @@ class FailingRun:
 
 
 class LockstepRun:
-    """A fresh instance of the program, and the monitor that follows it."""
+    """One run of a fresh program instance, with a monitor that checks each step against the model."""
 
     def __init__(self, adapter: type[Adapter], enabled: EnabledCalls) -> None:
         self.driver, self.monitor = AdapterDriver(adapter), RuntimeMonitor(enabled.dfa)

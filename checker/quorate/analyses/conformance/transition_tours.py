@@ -36,7 +36,7 @@ class Tour:
 
 @dataclass(frozen=True)
 class TourEnding:
-    """A candidate last step of a tour and the coverage goal that it meets. Each goal needs only one tour."""
+    """A candidate last step of a generated test, and the coverage goal that it meets. Each goal needs one test."""
 
     step: Transition
     goal: CoverageGoal
@@ -53,9 +53,11 @@ class TourGenerator:
         self._covered: set[CoverageGoal] = set()
 
     def tours(self) -> Iterator[Tour]:
-        """Yield a shortest tour, uniquely named and in a deterministic order, for each coverage goal: a pair of
-        consecutive actions, a kind of outcome, an action forbidden after another, or a `require` that alone blocks a
-        step."""
+        """Yield one shortest, uniquely named tour per coverage goal, in a deterministic order.
+
+        The goals are pairs of consecutive actions, kinds of outcome, actions forbidden after another, and single
+        blocking `require`s.
+        """
         names = Counter[str]()
         for tour in self._search_tours():
             names[tour.name] += 1
@@ -68,7 +70,7 @@ class TourGenerator:
             yield from self._tours_through(state, None)
         # Breadth-first search: the queue grows during iteration.
         for state in islice(queue, MAX_EXPLORED_STATES):
-            for ending in self._endings_from(state):
+            for ending in self._candidate_last_steps(state):
                 step = ending.step
                 if step.state is None:
                     continue
@@ -79,7 +81,7 @@ class TourGenerator:
 
     def _tours_through(self, state: State, step: Transition | None) -> Iterator[Tour]:
         """Yield the tours that take `step` from `state` and then one more step, if they cover a new goal."""
-        for last in self._endings_from(state if step is None or step.state is None else step.state):
+        for last in self._candidate_last_steps(state if step is None or step.state is None else step.state):
             is_forbidden = last.step.state is None
             goals = {("" if step is None else step.action, last.step.action, is_forbidden), last.goal}
             if not goals <= self._covered:
@@ -88,8 +90,8 @@ class TourGenerator:
                 name = f"{format_step(last.step)} {'forbidden ' if is_forbidden else ''}{context}"
                 yield Tour(name, (*self._shortest_path_to(state), *([] if step is None else [step]), last.step))
 
-    def _endings_from(self, state: State) -> list[TourEnding]:
-        """Return the enabled steps of a state, followed by one forbidden step per action and blocking `require`."""
+    def _candidate_last_steps(self, state: State) -> list[TourEnding]:
+        """Return a state's enabled steps, then one forbidden step for each `require` that blocks an action."""
         if state not in self._ending_cache:
             allowed, forbidden = [], dict[CoverageGoal, TourEnding]()
             for action in self._actions:
@@ -118,7 +120,7 @@ def format_step(step: Transition) -> str:
 
 
 def _classify_outcome(before: State, after: State) -> frozenset[tuple[str, str]]:
-    """Summarize a step by the variables that it changes and their new enum, Boolean or None values, or else types."""
+    """Return (variable, new value) for each change. Values other than enums, Booleans and None become type names."""
     return frozenset((name, change) for name in after for change in _describe_changes(before[name], after[name]))
 
 
@@ -131,7 +133,7 @@ def _describe_changes(old: Any, new: Any) -> Iterator[str]:
 
 
 def _sole_blocking_line(model: Model, action: Action, arguments: dict[str, Any], before: State) -> int | None:
-    """Return the line of the only `require` that blocks a step which would otherwise change the state, or None."""
+    """Return the line of the `require` that alone blocks a state-changing step, or None if there is no such line."""
     lines: list[int] = []
 
     def record_require(condition: object, *_: object) -> None:

@@ -47,7 +47,7 @@ class WitnessBuilder:
             closure = self.closure_of(position)
             link = configs_after(closure, event, slot, read_only=self.is_read_only(event, slot))[before]
             if isinstance(link, ConfigEdge):
-                self._record(link, before, is_guess=False)
+                self._record_step(link, before, is_guess=False)
                 link = link.source
             elif slot is not None and all(number != slot for number, _ in link.linearized):
                 # The call changed nothing, and took effect in some earlier state.
@@ -58,25 +58,25 @@ class WitnessBuilder:
         return Execution(self.engine.unpack(before.state), [step for step, _ in steps], guesses)
 
     def _walk_to_root(self, closure: SilentClosure, config: Configuration) -> Configuration:
-        """Record the silent steps that led to `config`, and return the configuration that they started from."""
+        """Record the unobserved steps that led to `config`, and return the configuration that they started from."""
         while True:
-            self._place_reads(config)
+            self._linearize_reads(config)
             edge = closure.parents[config]
             if edge is None:
                 return closure.roots[config]
-            self._record(edge, config, is_guess=True)
+            self._record_step(edge, config, is_guess=True)
             config = edge.source
 
-    def _place_reads(self, config: Configuration) -> None:
-        """Linearize each unplaced read at `config` if it fits, which places it at the latest possible point."""
+    def _linearize_reads(self, config: Configuration) -> None:
+        """Record each remaining read-only call that can occur at `config`, so that it runs as late as possible."""
         for event in list(self.unplaced_reads):
             for arguments, after in self.engine.steps(config.state, event):
                 if after == config.state:
-                    self._record(ConfigEdge(config, arguments, event), config, is_guess=False)
+                    self._record_step(ConfigEdge(config, arguments, event), config, is_guess=False)
                     self.unplaced_reads.remove(event)
                     break
 
-    def _record(self, edge: ConfigEdge, after: Configuration, *, is_guess: bool) -> None:
+    def _record_step(self, edge: ConfigEdge, after: Configuration, *, is_guess: bool) -> None:
         assert edge.event.action is not None
         step = replay_step(self.model, self.engine, edge.source.state, edge.event.action, edge.arguments, after.state)
         self.reversed_steps.append((step, is_guess))

@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from quorate.analyses.diff.explored_graph import ExploredModel, exploration_of
+from quorate.analyses.diff.explored_graph import ExploredModel, get_or_create_exploration
 from quorate.analyses.diff.results import Difference, diff_graphs
 from quorate.analyses.diff.shared_numbering import IdArray, assign_row_ids
 from quorate.compiler.build import ModelBuild, as_build
@@ -50,7 +50,9 @@ def compare(
     limits = Limits(max_states, None, max_time, default_memory_limit())
     with ExitStack() as stack:
         before, after = (
-            ExploredModel(stack.enter_context(exploration_of(as_build(model, cache_dir), limits, interrupted)))
+            ExploredModel(
+                stack.enter_context(get_or_create_exploration(as_build(model, cache_dir), limits, interrupted))
+            )
             for model in (old, new)
         )
         deadline = Deadline(max_time, interrupted)
@@ -111,7 +113,7 @@ def _map_states(
         return mapper.map_states(new.states())
     except LoadError:
         # The mapping is outside the modeling language, so it cannot be compiled.
-        return _map_natively(old, new, mapping, deadline)
+        return _map_in_python(old, new, mapping, deadline)
     except MappingFailure as failing:
         map_state(mapping, new.view(failing.state), old.model)
         raise InternalError(
@@ -119,7 +121,7 @@ def _map_states(
         ) from None
 
 
-def _map_natively(
+def _map_in_python(
     old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], deadline: Deadline
 ) -> PackedStates:
     if new.count > MAX_NATIVE_STATES:

@@ -21,10 +21,10 @@ from quorate.search.liveness.mapped_states import PackedStates
 from quorate.search.replay import TraceReplayer
 
 
-def exploration_of(
+def get_or_create_exploration(
     build: ModelBuild, limits: Limits, interrupted: Callable[[], bool]
 ) -> AbstractContextManager[Exploration]:
-    """Return the exploration that an earlier check left on the build if it is within the limits, or else a new one."""
+    """Return the exploration cached on `build` if it has at most `limits.max_states` states, or else a new one."""
     cached: Exploration | None = build.space
     if cached is not None and cached.search.store.count <= (limits.max_states or math.inf):
         return nullcontext(cached)
@@ -46,11 +46,11 @@ class ExploredModel:
         self._replay = TraceReplayer(self.model, self.kernel, self.search, ())
 
     def _build_graph(self) -> None:
-        if self.search.finished:
+        if self.search.is_fully_expanded:
             self.graph = TransitionGraph(self.search, {}, self.exploration.cache_dir)
 
     def _require_complete(self, stopped: Inconclusive | None) -> None:
-        if stopped is None and self.search.finished:
+        if stopped is None and self.search.is_fully_expanded:
             return
         reason = "a step raises a runtime error" if self.search.stats.violations else "not all states were reached"
         if stopped is not None:

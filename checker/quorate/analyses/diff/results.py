@@ -110,13 +110,13 @@ def _unique_behavior(graph: AllSteps, other: AllSteps, ids: IdArray, peer_ids: I
     }
     states = len(np.unique(ids[~in_other[ids]]))
     steps = len(np.unique(edges[unique]))
-    return Side(states, steps, roots, _witness(graph, other, ids, peer_ids, sources[forks], targets[forks]))
+    return Side(states, steps, roots, _difference_trace(graph, other, ids, peer_ids, sources[forks], targets[forks]))
 
 
-def _witness(
+def _difference_trace(
     graph: AllSteps, other: AllSteps, ids: IdArray, peer_ids: IdArray, sources: IdArray, targets: IdArray
 ) -> Trace | None:
-    """Return a shortest trace to an unshared initial state, or else to one of the diverging transitions."""
+    """Return a shortest trace to an initial state, or else a transition, that the other version lacks."""
     unshared = np.flatnonzero(~np.isin(ids[: graph.initial], peer_ids[: other.initial]))
     if len(unshared):
         return graph.trace((int(unshared[0]),), other.name)

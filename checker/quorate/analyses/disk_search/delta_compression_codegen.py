@@ -90,7 +90,7 @@ def _emit_decode(module: Module, words: int) -> None:
     )
     next_page = b.variable(I64, i64(0))
 
-    def remaining() -> Value:
+    def remaining_states() -> Value:
         return b.sub(count, b.mul(next_page.get(), page))
 
     def read_delta(word: MutableLocal, cursor: MutableLocal) -> None:
@@ -121,8 +121,8 @@ def _emit_decode(module: Module, words: int) -> None:
                 store_state(b, states, b.add(i, b.mul(index, page)), read_state(current, cursor))
         next_page.add(i64(pages))
 
-    with b.while_(lambda: b.icmp_signed(">=", remaining(), b.mul(page, i64(_INTERLEAVED_PAGES)))):
+    with b.while_(lambda: b.icmp_signed(">=", remaining_states(), b.mul(page, i64(_INTERLEAVED_PAGES)))):
         read_pages(_INTERLEAVED_PAGES, page)
-    with b.while_(lambda: b.icmp_signed(">", remaining(), i64(0))):
-        read_pages(1, b.signed_min(remaining(), page))
+    with b.while_(lambda: b.icmp_signed(">", remaining_states(), i64(0))):
+        read_pages(1, b.signed_min(remaining_states(), page))
     b.ret_void()

@@ -29,7 +29,7 @@ _HASH_VERSION = 1
 
 
 class StateProfiler:
-    """A thread-safe calculator of profile sets for the states of one model."""
+    """A thread-safe calculator of state profiles: coarse summaries that can prove two sets of states disjoint."""
 
     def __init__(self, variables: tuple[tuple[str, Type], ...], arrays: ArrayOps) -> None:
         self.arrays = arrays
@@ -44,13 +44,13 @@ class StateProfiler:
         self._terms, self._scheme_id = np.array(terms, np.uint64), int(digest(f"{_HASH_VERSION} {terms}")[:16], 16)
 
     def profile(self, states: StateArray) -> ProfileSet:
-        """Return the profile set of `states`, or `NO_PROFILES` if it would be too large to be useful."""
+        """Return the set of profile hashes of `states`, or `NO_PROFILES` if there are too many to be useful."""
         hashes = self.arrays.profile_hashes(states, self._terms)
         return NO_PROFILES if hashes is None else np.concatenate([np.array([self._scheme_id], np.uint64), hashes])
 
     def is_worthwhile(self, states: StateArray, visited: Sequence[tuple[int, ProfileSet]]) -> bool:
-        """Return False if a sample shows that the filter would skip under a quarter of the `visited` states, as when
-        many steps undo others. `visited` has each file's state count and profile set."""
+        """Estimate from a sample whether the filter would skip at least a quarter of the visited states. It does not if
+        many steps undo others. `visited` holds each file's state count and profile hashes."""
         if len(states) <= SAMPLE_SIZE:
             return True
         sample = self.profile(np.ascontiguousarray(states[:: len(states) // SAMPLE_SIZE]))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.module import I64, POINTER, Module, boolean, i64
+from quorate.codegen.llvm.module import I64, POINTER, Module, bool_constant, i64
 from quorate.codegen.packing.layout import WORD
 
 _SLOT_BITS = 15
@@ -38,7 +38,7 @@ def emit_profile_hash(module: Module, words: int) -> None:
             # Zero marks an empty slot.
             profile = b.or_(b.load_at(sums, i), i64(1))
             slot = b.variable(I64, b.lshr(profile, i64(WORD - _SLOT_BITS)))
-            with b.region("inserted") as inserted, b.while_(lambda: boolean(True)):
+            with b.region("inserted") as inserted, b.while_(lambda: bool_constant(True)):
                 stored = b.load_at(table, slot.get())
                 b.branch_if(b.icmp_unsigned("==", stored, profile), inserted)
                 with b.if_(b.icmp_unsigned("==", stored, i64(0))):

@@ -169,7 +169,7 @@ class ExternalBFS(StoredLevels):
     def _merge_runs(
         self, name: str, runs: list[StateSegment], visited: list[list[StateSegment]], watched: Sequence[int]
     ) -> list[MergeTaskResult]:
-        """Merge `runs` without the `visited` states, with one task per range of states."""
+        """Merge the sorted `runs` and remove the `visited` states, with one task per range of states."""
         calls = []
         for number, (low, high) in enumerate(self._partition_runs(runs)):
 

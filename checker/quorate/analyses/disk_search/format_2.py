@@ -14,7 +14,7 @@ from quorate.language.types import Type
 
 
 class Format2Fingerprints(Fingerprinter):
-    """Fingerprints that ignore default arguments, and all values but integers, enums, types, tables and functions."""
+    """Legacy source fingerprints: only integers, enums, types, tables and functions, without default arguments."""
 
     def argument_types(self, action: Action) -> list[Type]:
         return list(action.arguments.values())
@@ -25,7 +25,7 @@ class Format2Fingerprints(Fingerprinter):
     def _default_values(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
         return iter(())
 
-    def _describe_extras(self, value: Any, closure: DependencyClosure) -> str:
+    def _describe_remaining_data(self, value: Any, closure: DependencyClosure) -> str:
         return ""
 
     def _describe_enums(self) -> list[str]:

@@ -130,7 +130,7 @@ class StoredLevels:
         return self.count - self.checkpoint.expanded
 
     @property
-    def finished(self) -> bool:
+    def is_fully_expanded(self) -> bool:
         return self.checkpoint.expanded == self.count
 
     @property
@@ -196,8 +196,10 @@ class StoredLevels:
         return StateFileReader(self.folder.path / segment.name, get_engine(self.config).arrays)
 
     def path_to(self, state_id: int) -> list[PackedState]:
-        """Return the packed states of a shortest trace to the state `state_id` of `stats`, up to symmetry. The trace
-        is saved in the checkpoint for a resumed search."""
+        """Return the packed states of a shortest trace, up to symmetry, to a violation or witness listed in `stats`.
+
+        The trace is saved in the checkpoint for a resumed search.
+        """
         violations, witnesses = self.checkpoint.violations, self.checkpoint.witnesses
         if state_id < len(violations):
             level, finding = violations[state_id]

@@ -178,7 +178,7 @@ def _emit_subtract(module: Module, words: int) -> None:
             with b.while_(is_below):
                 index.add(i64(size))
 
-    def compare_lanes(stop: BasicBlock) -> None:
+    def skip_disjoint_blocks(stop: BasicBlock) -> None:
         """While the next blocks of both arrays are disjoint, skip the block whose last state is smaller."""
         with b.for_range(0, _COMPARE_ROUNDS):
             b.branch_if(b.not_(both_have(_LANES)), stop)
@@ -190,13 +190,13 @@ def _emit_subtract(module: Module, words: int) -> None:
             j.add(b.sub(i64(_LANES), advance))
 
     def skip_new_states() -> None:
-        """Skip a long stretch of new states, which is the common case, and then move it down in one loop."""
+        """Skip a stretch of states absent from `old` (the common case), then move it down in place in one loop."""
         first = read.get()
         with b.region("overlap") as stop, b.while_(lambda: both_have(_LANES)):
             gallop(states, read, end, load_state(b, old, j.get(), words))
             gallop(old, j, count, load_state(b, states, read.get(), words))
             if words == 1:
-                compare_lanes(stop)
+                skip_disjoint_blocks(stop)
             else:
                 b.branch(stop)
         gap = b.sub(first, kept.get())

@@ -132,9 +132,9 @@ class ArrayExpander:
         self.worker = ExpanderThread(engine.kernel, self.source, 1, engine.canonical)
 
     def successor_batches(self, states: StateArray, *, reset_filter: bool = True) -> Batches:
-        """Return the successors of `states` in batches. Without `reset_filter`, recently seen ones may be omitted."""
+        """Return the successors of `states` in batches. Recent duplicates may be omitted unless `reset_filter`."""
         self.source.states = states
         if reset_filter:
-            self.worker.clear_recent()
+            self.worker.clear_duplicate_filters()
         self.worker.job[Job.STORE] = self.source.states_address
         return self.worker.expand(0, len(states))

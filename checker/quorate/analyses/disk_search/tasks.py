@@ -29,7 +29,9 @@ BLOCK_PAGES = 32
 @dataclass(frozen=True)
 class StateSegment:
     """The metadata of a file of `count` sorted states from `first` to `last`, which tasks read in `blocks` blocks.
-    `size` also counts the symmetric states that they represent."""
+
+    `size` is the number of states represented, including those merged by symmetry reduction.
+    """
 
     name: str
     count: int
@@ -49,7 +51,7 @@ class StateFinding:
 
 @dataclass
 class ExpandTaskResult:
-    """The sorted successor runs, counters, expanded and terminal state counts and findings of `expand_blocks`."""
+    """The result of `expand_blocks`: sorted files of successors, search statistics, and findings."""
 
     runs: list[StateSegment] = field(default_factory=list)
     counters: list[list[int]] = field(default_factory=list)
@@ -60,7 +62,7 @@ class ExpandTaskResult:
 
 @dataclass
 class MergeTaskResult:
-    """One range of a new level: its file (None if empty), property coverage, first findings and varying bits."""
+    """One range of a new BFS level: its file (None if empty), property coverage, first findings and varying bits."""
 
     segment: StateSegment | None
     coverage: list[int]
@@ -153,8 +155,8 @@ def merge_range(
     high: PackedState | None,
     watched: Sequence[int],
 ) -> MergeTaskResult:
-    """Build the range `low <= state < high` of the next level from the files `runs`, without the states in the files
-    `visited`, and check the `watched` properties on it."""
+    """Build the part `low <= state < high` of the next BFS level, and check the `watched` properties on it. The part
+    holds the states that occur in the files `runs` but not in the files `visited`."""
     engine = get_engine(config)
     arrays = engine.arrays
     pieces = []

@@ -59,14 +59,14 @@ def generate_mutants(model: type[Model]) -> list[Mutant]:
     for owner, name, source in find_methods(model, names_used_by_actions(model)):
         # Mutate the `def` in the class body, not the wrapper that a decorator returns.
         function = inspect.unwrap(source.code)
-        if function.__qualname__.endswith(f"{owner.__name__}.{name}") and _is_active(model, owner, name):
+        if function.__qualname__.endswith(f"{owner.__name__}.{name}") and _is_action_or_helper(model, owner, name):
             source = source if function is source.code else SourceCache().function(function)
             if Path(source.path).is_file():
                 mutants += _MethodMutator(owner.__module__, Path(source.path), source.tree).generate()
     return sorted(dict.fromkeys(mutants), key=lambda mutant: mutant.source_order)
 
 
-def _is_active(model: type[Model], owner: type, name: str) -> bool:
+def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     """Return True if the definition of `name` in `owner` may run as an action of the model or as a helper of one."""
     declared = model.lookup(name)
     if not issubclass(owner, Model) or isinstance(declared, Property):
@@ -92,9 +92,9 @@ class _MethodMutator:
         match node:
             case ast.Expr(value=ast.Call(func=ast.Name(id="require"), args=[condition, *_])):
                 self._add_mutant(node, "pass", "guard dropped")
-                self._negate(condition, "guard negated")
+                self._negate_condition(condition, "guard negated")
             case ast.If(test=test) | ast.IfExp(test=test):
-                self._negate(test, "condition negated")
+                self._negate_condition(test, "condition negated")
             case ast.Assign() | ast.AugAssign() if self._writes_state(node):
                 self._add_mutant(node, "pass", "assignment skipped")
             case ast.Expr(value=ast.Call(func=ast.Attribute(attr=name))) if name in MUTATING_METHODS:
@@ -122,7 +122,7 @@ class _MethodMutator:
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
         return all(mentions_name(target, "self") for target in targets)
 
-    def _negate(self, condition: ast.expr, operator: str) -> None:
+    def _negate_condition(self, condition: ast.expr, operator: str) -> None:
         if isinstance(condition, ast.UnaryOp) and isinstance(condition.op, ast.Not):
             self._add_mutant(condition, format_operand(condition.operand, ast.Not), operator)
         else:

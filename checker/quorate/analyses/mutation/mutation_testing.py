@@ -65,7 +65,8 @@ class MutationScore:
 
     @property
     def kill_ratio(self) -> float | None:
-        """The fraction of valid, non-equivalent mutants that were killed (unknown ones were not), or None if 0/0."""
+        """The fraction of valid, non-equivalent mutants that were killed, or None if there are no such mutants. Mutants
+        with an unknown result count as not killed."""
         total = len(self.results) - self.count("equivalent") - self.count("invalid")
         return self.count("killed") / total if total else None
 
@@ -223,7 +224,7 @@ class _MutantRunner:
 
 
 class _MutantTask:
-    """The check of one mutant in a child process. No mutant has violated the properties in `unviolated` yet."""
+    """The check of one mutant in a child process. `unviolated` names properties that no mutant has violated yet."""
 
     def __init__(self, setup: CheckSetup, baseline: _MutationBaseline, unviolated: frozenset[str]) -> None:
         self.setup, self.baseline, self.unviolated = setup.with_enum_values(), baseline, unviolated

@@ -221,17 +221,19 @@ class _MdpPropertySolver:
     def _solve_unbounded(self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler) -> Estimate:
         if prop.kind == "expected":
             mdp, goal, unknown, counted, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MAX)
-            return _estimate_at(expected_reward(mdp, goal, unknown, counted, scheduler), start)
+            return _estimate_for_state(expected_reward(mdp, goal, unknown, counted, scheduler), start)
         mdp, goal, unknown, _, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MIN, strict=True)
-        return _estimate_at(reach_probability(mdp, goal, unknown, scheduler), start)
+        return _estimate_for_state(reach_probability(mdp, goal, unknown, scheduler), start)
 
     def _fair_mdp(
         self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler, adversary: MdpScheduler, *, strict: bool = False
     ) -> tuple[SparseMdp, Mask, Mask, Mask, int]:
-        """Return the MDP to solve, its goal, unknown states, counted choices and start state. The `adversary` delays
-        the goal but must be fair, so its unfair end components are collapsed: all if `strict`, else the reward-free
-        ones."""
-        explored, counted = self.explored, self._counted_choices(prop)
+        """Return (MDP, goal states, unexplored states, rewarded choices, start state) with fairness enforced.
+
+        If `scheduler` is the `adversary`, which delays the goal, unfair end components are collapsed. Unless `strict`,
+        only those without rewards are collapsed.
+        """
+        explored, counted = self.explored, self._rewarded_choices(prop)
         unknown = explored.unknown & ~goal
         if scheduler is not adversary or not explored.mdp.groups.any():
             return explored.mdp, goal, unknown, counted, explored.start
@@ -253,9 +255,9 @@ class _MdpPropertySolver:
 
     def _bounded_estimates(self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler) -> Iterator[Estimate]:
         mdp, goal, unknown, counted, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MIN)
-        return (_estimate_at(level, start) for level in bounded_reach(mdp, goal, unknown, counted, scheduler))
+        return (_estimate_for_state(level, start) for level in bounded_reach(mdp, goal, unknown, counted, scheduler))
 
-    def _counted_choices(self, prop: MdpQuery) -> Mask:
+    def _rewarded_choices(self, prop: MdpQuery) -> Mask:
         if isinstance(prop.reward, str):
             numbers = [n for n, action in enumerate(self.explored.system.actions) if action.name == prop.reward]
             return np.isin(self.explored.choice_actions, numbers)
@@ -264,7 +266,7 @@ class _MdpPropertySolver:
         return self.conditions[prop.reward][self.explored.mdp.owner]
 
 
-def _estimate_at(bounds: ValueBounds, state: int) -> Estimate:
+def _estimate_for_state(bounds: ValueBounds, state: int) -> Estimate:
     low, high, exact = float(bounds.low[state]), float(bounds.high[state]), bounds.exact.get(state)
     if exact is None and low == high < math.inf:
         exact = Fraction(low)

@@ -8,9 +8,12 @@ from quorate.analyses.probabilistic.mdp import Ints, Mask, SparseMdp
 
 
 def collapse_unfair_end_components(mdp: SparseMdp, inside: Mask, allowed: Mask) -> tuple[SparseMdp, Ints, Ints]:
-    """Return an MDP in which no scheduler can stay forever where fairness forbids it. Each maximal end component of
-    `allowed` choices within `inside` that has no fair execution becomes one state with the choices that leave it. Also
-    return the new index of each old state and the old index of each new choice."""
+    """Return an MDP in which no scheduler can stay forever where fairness forbids it.
+
+    Only the states `inside` and the `allowed` choices are considered. Each maximal end component without a fair
+    execution becomes one state that keeps only its outgoing choices. Also return the new index of each old state and
+    the old index of each new choice.
+    """
     components, internal = mdp.maximal_end_components(inside, allowed)
     is_mec, is_fair = np.zeros(mdp.state_count, bool), np.zeros(mdp.state_count, bool)
     is_mec[components[mdp.owner[internal]]] = True

@@ -68,21 +68,21 @@ def solve_exactly(
     choices = np.flatnonzero(inside[mdp.owner])
     rows: list[TransitionRow] = []
     for choice in choices.tolist():
-        begin, end, total = (int(x) for x in (*mdp.weights.indptr[choice : choice + 2], mdp.totals[choice]))
+        begin, end, total = (int(x) for x in (*mdp.weights.indptr[choice : choice + 2], mdp.choice_weights[choice]))
         targets, weights = mdp.weights.indices[begin:end], mdp.weights.data[begin:end]
         pairs = zip(index[targets].tolist(), weights.tolist(), inside[targets].tolist(), strict=True)
         rows.append({target: Fraction(weight, total) for target, weight, is_inside in pairs if is_inside})
-    rewards = [Fraction(int(numerators[choice]), int(mdp.totals[choice])) for choice in choices]
+    rewards = [Fraction(int(numerators[choice]), int(mdp.choice_weights[choice])) for choice in choices]
     owner = index[mdp.owner[choices]].tolist()
     try:
         if scheduler is MdpScheduler.UNIFORM:
-            return _RationalSolver().solve(*_average_choices(rows, rewards, owner, mdp.rates[choices].tolist()))
+            return _RationalSolver().solve(*_induced_markov_chain(rows, rewards, owner, mdp.rates[choices].tolist()))
         return _policy_iteration(rows, rewards, owner, policy.tolist(), 1 if scheduler is MdpScheduler.MAX else -1)
     except NoExactSolutionError:
         return None
 
 
-def _average_choices(
+def _induced_markov_chain(
     rows: Sequence[TransitionRow], rewards: Sequence[Fraction], owner: Sequence[int], rates: Sequence[int]
 ) -> tuple[list[TransitionRow], list[Fraction]]:
     """Return the rows and rewards of the Markov chain that picks each choice in proportion to its rate."""

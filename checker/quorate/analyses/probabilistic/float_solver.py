@@ -37,7 +37,7 @@ class BellmanEquations:
         self.scheduler = scheduler
         rows = np.flatnonzero(inside[mdp.owner])
         self.starts = np.flatnonzero(np.diff(mdp.owner[rows], prepend=-1))
-        self.rewards, self.shares = rewards[rows], mdp.shares[rows]
+        self.rewards, self.shares = rewards[rows], mdp.choice_probabilities[rows]
         matrix = mdp.probabilities[rows][:, np.flatnonzero(inside)]
         if not followed.all():
             matrix = csr_array(matrix.multiply(followed[rows][:, None]))
@@ -47,10 +47,10 @@ class BellmanEquations:
         self.rounding = 2 * EPSILON * (max_terms + 4)
 
     def solve_bounds(self) -> tuple[Floats, Floats]:
-        """Return lower and upper bounds on the solution; infinite ones if the time spent inside cannot be bounded."""
+        """Return lower and upper bounds on the solution, infinite if the expected number of steps has no bound."""
         if not len(self.starts):
             return np.zeros(0), np.zeros(0)
-        steps = self._bound_steps_inside()
+        steps = self._bound_expected_steps()
         if steps is None:
             infinite = np.full(len(self.starts), np.inf)
             return -infinite, infinite
@@ -59,7 +59,7 @@ class BellmanEquations:
         return values - margin * steps, values + margin * steps
 
     def solve_from_below(self) -> tuple[Floats, Floats]:
-        """Return bounds when minimizing, where a policy could stay inside forever but only at infinite cost."""
+        """Bound the minimum cost by value iteration from zero. This allows nonterminating policies of infinite cost."""
         low = np.zeros(len(self.starts))
         for _ in range(MAX_ITERATIONS):
             values = self.rewards + self.matrix @ low
@@ -76,13 +76,14 @@ class BellmanEquations:
         return low, fixed.solve_bounds()[1]
 
     def greedy_policy(self, values: Floats) -> Ints:
-        """Return the best choice of each state given `values`, as an index into the choices inside."""
+        """Return each state's best choice given `values`, as an index into the choices of these equations."""
         if self.scheduler is MdpScheduler.UNIFORM or not len(values):
             return self.starts
         return best_choices(self.rewards + self.matrix @ values, self.starts, self.scheduler)
 
-    def _bound_steps_inside(self) -> Floats | None:
-        """Return the vector w, about twice the maximum expected number of steps inside, or None if none is found."""
+    def _bound_expected_steps(self) -> Floats | None:
+        """Return the vector w, about twice the maximum expected steps until exit per state, or None if none is
+        found."""
         scheduler = MdpScheduler.UNIFORM if self.scheduler is MdpScheduler.UNIFORM else MdpScheduler.MAX
         steps, error = self._value_iteration(np.ones(len(self.rewards)), 0.25, scheduler)
         return 2 * steps if error + self.rounding * (1 + float(steps.max())) <= 0.5 else None
@@ -101,7 +102,7 @@ class BellmanEquations:
         return guess, residual
 
     def _solve_greedy_policy(self, values: Floats, rewards: Floats, scheduler: MdpScheduler) -> Floats:
-        """Solve the linear system in which each state always takes the choice with the best of these values."""
+        """Solve the linear system of the policy that picks the best-valued choice in each state."""
         from scipy.sparse import csr_array, eye_array
         from scipy.sparse.linalg import spsolve
 

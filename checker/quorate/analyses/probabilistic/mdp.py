@@ -69,7 +69,7 @@ class SparseMdp:
         return int(self.weights.shape[1])
 
     @cached_property
-    def totals(self) -> Ints:
+    def choice_weights(self) -> Ints:
         """The total weight of each choice."""
         return _reduce_rows(np.add, self.weights.data, self.weights.indptr)
 
@@ -78,7 +78,7 @@ class SparseMdp:
         """The transition probabilities, with a row per choice and a column per state."""
         from scipy.sparse import csr_array
 
-        sums = np.repeat(self.totals, np.diff(self.weights.indptr))
+        sums = np.repeat(self.choice_weights, np.diff(self.weights.indptr))
         return csr_array((self.weights.data / sums, self.weights.indices, self.weights.indptr), self.weights.shape)
 
     @cached_property
@@ -87,7 +87,7 @@ class SparseMdp:
         return np.flatnonzero(np.diff(self.owner, prepend=-1))
 
     @cached_property
-    def shares(self) -> Floats:
+    def choice_probabilities(self) -> Floats:
         """The probability with which the uniform scheduler picks each choice in its state."""
         sums = np.add.reduceat(self.rates, self.first_choices) if len(self.owner) else self.rates
         counts = np.diff(self.first_choices, append=len(self.owner))
@@ -95,7 +95,7 @@ class SparseMdp:
         return shares
 
     def may_reach(self, goal: Mask, winning: Mask, followed: Mask, scheduler: MdpScheduler) -> Mask:
-        """Return the states that may reach `goal`, or take a `winning` choice, by way of `followed` choices."""
+        """Return the states that can reach `goal` or a choice in `winning`, using only the choices in `followed`."""
         reached, needs_all = goal, scheduler is MdpScheduler.MIN
         while True:
             hits = winning | (followed & ((self.probabilities @ reached.astype(float)) > 0))

@@ -84,7 +84,7 @@ class ExploredMdp:
         return mdp, np.concatenate([labels.actions[label[first]], np.full(len(rows), -1)])
 
     def _fairness_constraints(self) -> FairnessMap:
-        """Return the declared fairness without random arguments in `per`: random draws are almost surely fair."""
+        """Return the declared fairness constraints, ignoring random arguments, which are fair with probability 1."""
         return {
             name: replace(rule, per=tuple(arg for arg in rule.per if arg not in self.action_by_name[name].drawn))
             for name, rule in declared_fairness(self.model).items()
@@ -144,7 +144,7 @@ class _LabelTable:
             self.count += label.size
 
     def _split_arguments(self, label: LabelRange, names: Sequence[str], action: Action, span: slice) -> Ints:
-        """Set the weights from the random arguments, and return choice numbers from the nondeterministic ones."""
+        """Weight each edge label by its random arguments, and return choice ids based on its other arguments."""
         rest, choice, stride = np.arange(label.size), np.zeros(label.size, np.int64), 1
         weights = np.ones(label.size, object)
         for position, count in reversed(label.digits):
@@ -159,7 +159,7 @@ class _LabelTable:
 
 
 def _significant_arguments(action: Action) -> tuple[str, ...]:
-    """Return the arguments that labels must distinguish: nondeterministic ones and those with explicit weights."""
+    """Return the arguments that edge labels must record: nondeterministic ones, and random ones with weights."""
     free = [name for name in action.arguments if name not in action.drawn]
     message = () if action.message is None else action.arg_names[:1]
     return (*message, *free, *(name for name, weights in action.drawn.items() if weights is not None))

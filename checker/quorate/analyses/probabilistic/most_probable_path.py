@@ -21,7 +21,7 @@ def most_probable_path(
     probabilities = mdp.probabilities.data
     sources = np.repeat(mdp.owner, np.diff(mdp.weights.indptr))
     if scheduler is MdpScheduler.UNIFORM:
-        probabilities = probabilities * np.repeat(mdp.shares, np.diff(mdp.weights.indptr))
+        probabilities = probabilities * np.repeat(mdp.choice_probabilities, np.diff(mdp.weights.indptr))
     # Combine parallel edges: add their probabilities for the uniform scheduler, and otherwise take the maximum.
     order = np.lexsort((mdp.weights.indices, sources))
     pairs = sources[order] * mdp.state_count + mdp.weights.indices[order]

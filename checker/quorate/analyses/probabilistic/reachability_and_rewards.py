@@ -61,13 +61,15 @@ def _solve_reward(mdp: SparseMdp, goal: Mask, counted: Mask, scheduler: MdpSched
     sure, safe = mdp.almost_surely_reach(goal, scheduler)
     mdp, counted = mdp.restrict_to(safe), counted[safe]
     all_choices = np.ones(len(counted), bool)
-    bounds = _solve_equations(mdp, sure & ~goal, counted.astype(float), all_choices, scheduler, counted * mdp.totals)
+    bounds = _solve_equations(
+        mdp, sure & ~goal, counted.astype(float), all_choices, scheduler, counted * mdp.choice_weights
+    )
     penalty = np.where(sure, 0.0, np.inf)
     return ValueBounds(np.maximum(bounds.low, 0.0) + penalty, bounds.high + penalty, bounds.exact)
 
 
 def _solve_reach(mdp: SparseMdp, goal: Mask, rewards: Floats, followed: Mask, scheduler: MdpScheduler) -> ValueBounds:
-    """Return the probability of reaching the goal via `followed` choices. Other choices stop with their reward."""
+    """Return the probability of reaching the goal. A choice not in `followed` ends the run with its reward."""
     inside = mdp.may_reach(goal, rewards > 0, followed, scheduler) & ~goal
     rewards = rewards + followed * (mdp.probabilities @ goal.astype(float))
     numerators = mdp.weights @ goal.astype(np.int64) if followed.all() else None

@@ -41,7 +41,7 @@ class ProofAssumptions:
         return tuple(dataclasses.replace(r, proof=r.proof and self.annotate(r.proof)) for r in results)
 
     def __or__(self, other: ProofAssumptions) -> ProofAssumptions:
-        """Return the union of the assumptions. A bound stays lifted only if it restricts neither proof."""
+        """Return the union of the assumptions. A bound that restricts either proof also restricts the result."""
         bounds = dict.fromkeys((*self.bounds, *other.bounds))
         restricting = {(bound.condition, bound.span) for bound in bounds if not bound.lifted_by}
         return ProofAssumptions(
@@ -79,11 +79,11 @@ def proof_bounds(
 ) -> tuple[ProofBound, ...]:
     """Return the bounds of a proof: every `within`, and the constraints that `clauses` belong to (all by default).
 
-    A bound is lifted if it only sets upper limits, each by a `free` parameter that occurs nowhere else in the steps or
-    the `goals`: any finite execution then stays within the bound once these parameters are large enough.
+    A bound is marked as lifted (not restricting) if it only sets upper limits by `free` parameters that the steps and
+    `goals` do not otherwise use. Any finite execution satisfies such a bound once these parameters are large enough.
     """
     systems = [system, *([compile_inits(model)] if any(action.kind == "init" for action in model.actions) else [])]
-    guards = [(node, owner) for owner in systems for node in walk_ir(owner.actions) if _is_within(node)]
+    guards = [(node, owner) for owner in systems for node in walk_ir(owner.actions) if _is_within_guard(node)]
     conditions = [*(guard.condition for guard, _ in guards), *(c.condition for c in constraint_clauses(system))]
     limit_uses = Counter(name for condition in conditions for name in _limit_parameters(condition) or ())
     uses = Counter(_parameter_uses(model, (*(owner.actions for owner in systems), system.constraints, *goals)))
@@ -103,7 +103,7 @@ def proof_bounds(
     return tuple(bounds)
 
 
-def _is_within(node: Any) -> bool:
+def _is_within_guard(node: Any) -> bool:
     return isinstance(node, ir.Guard) and node.kind == "within"
 
 

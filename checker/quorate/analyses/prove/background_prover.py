@@ -44,7 +44,7 @@ class BackgroundProver:
         self._crashed = False
         self._cache_path = proof_cache_path(build, properties)
         self._cached = read_proofs(self._cache_path)
-        self._unsettled = [prop.name for prop in self.goals if self._cached.is_unsettled(prop.name)]
+        self._unsettled = [prop.name for prop in self.goals if self._cached.may_need_more_time(prop.name)]
 
     def start(self) -> None:
         """Launch the process if it is not running and goals remain. This may fork, so no other thread may be active."""
@@ -100,7 +100,7 @@ class BackgroundProver:
             name, proof = message
             cached.proofs[name] = proof
             pending.discard(name)
-        if any(not cached.is_unsettled(name) for name in self._unsettled):
+        if any(not cached.may_need_more_time(name) for name in self._unsettled):
             cached.waited = 0.0
         elif wait and not self._crashed:
             cached.waited = wait
@@ -156,7 +156,7 @@ def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model
             name: Proof("unknown", why=ReachableFailure()) if proof.status in PROVED_STATUSES else proof
             for name, proof in proofs.items()
         }
-    elif search.finished and not isinstance(result.verdict, Inconclusive):
+    elif search.is_fully_expanded and not isinstance(result.verdict, Inconclusive):
         proofs = {name: _discharge_assumptions(proof, was_pruned=bool(result.cuts)) for name, proof in proofs.items()}
     properties = (_attach_proof(prop, proofs.get(prop.name), model, search) for prop in result.properties)
     return dataclasses.replace(result, properties=PropertyResults(properties))
@@ -183,6 +183,6 @@ def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, searc
 def _mark_reachability(cti: Induction, model: Model, search: ExploredSpace) -> Induction:
     pre_state = model.state_from_data(dict(cti.trace.steps[0].state))
     reachable: bool | None = search.has_state(search.kernel.codec.encode(pre_state))
-    if not reachable and not search.finished:
+    if not reachable and not search.is_fully_expanded:
         reachable = None
     return dataclasses.replace(cti, reachable=reachable)

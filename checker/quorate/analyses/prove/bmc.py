@@ -178,7 +178,7 @@ class _BmcUnroller:
         self._proof_deadline = time.perf_counter() + PROVING_SECONDS
         prover.run(InProcessPool(self.queries), (n for n in prover.indices if props[n].kind == "invariant"), 1)
         # Asserting the proved invariants in every unrolled state saves the solver most of its work.
-        self.proved = sorted(prover.proved())
+        self.proved = sorted(prover.proved_properties())
         assumptions = unchecked_assumptions(model, self.queries.encoding.system, self.queries.encoding.action_steps)
         proofs = {props[index].name: assumptions.annotate(prover.proof_of(index)) for index in self.proved}
         self.progress = _BmcProgress(proofs=proofs)

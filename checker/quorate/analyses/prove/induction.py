@@ -19,7 +19,7 @@ from quorate.data.verdict import Inconclusive, Induction, Preservation, Proof, P
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State
-from quorate.search.initial_states import satisfies_initially
+from quorate.search.initial_states import holds_in_initial_state
 
 MAX_INITIAL = 100_000
 PRESERVATION_STATUS = {"yes": "preserved", "no": "broken", "unknown": "unknown"}
@@ -83,12 +83,12 @@ class Prover:
             if k > 1:
                 self.log(f"trying {k}-induction")
             self._run_houdini(pool, targets, k)
-            if targets <= self.proved():
+            if targets <= self.proved_properties():
                 return
 
     def _run_houdini(self, pool: SolverPool, goals: set[int], k: int) -> None:
         """Drop non-inductive hypotheses until the rest support each other, and record those as proved at `k`."""
-        proved = self.proved()
+        proved = self.proved_properties()
         alive, checked = set(self.indices), set(proved)
         pending: dict[int, Sequence[int]] = dict.fromkeys(goals - proved, self.actions)
         while pending:
@@ -128,7 +128,7 @@ class Prover:
         timed = [
             Query(q.kind, q.goal, q.action, q.hypotheses, q.k, self.query_time, self.minimize_core) for q in queries
         ]
-        for count, (query, answer) in enumerate(self._dispatch(pool, timed), 1):
+        for count, (query, answer) in enumerate(self._dispatch_queries(pool, timed), 1):
             self.seconds[query.goal] += answer.seconds
             if answer.seconds > 1.0:
                 name = self.properties[query.goal].name
@@ -136,10 +136,10 @@ class Prover:
                 self.log(f"{count}/{len(timed)}: {name}{suffix} took {answer.seconds:.1f} s")
             yield query, answer
 
-    def _dispatch(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
+    def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         return pool.answers(queries, self.stopped)
 
-    def proved(self) -> set[int]:
+    def proved_properties(self) -> set[int]:
         return set(self.proved_k)
 
     def lemmas_used(self, goal: int) -> tuple[str, ...]:
@@ -176,7 +176,7 @@ class Prover:
         if base.why is not None:
             return Proof("unknown", 1, seconds, why=base.why), Inconclusive(base.why)
         actions = self._per_action(goal)
-        broken = [a for a in self.actions if self._step_answer(goal, a).status == "no"]
+        broken = [a for a in self.actions if self._inductive_step_answer(goal, a).status == "no"]
         if broken:
             action = min(broken, key=lambda a: self._cti_size(self.step_cases[goal, a]))
             cti = explainer.explain_cti(goal, action, self.step_cases[goal, action])
@@ -191,7 +191,7 @@ class Prover:
         reason = next((entry.why for entry in actions if entry.why is not None), DependsOnUnproved())
         return Proof("unknown", 1, seconds, actions=actions, why=reason), Inconclusive(reason)
 
-    def _step_answer(self, goal: int, action: int) -> QueryAnswer:
+    def _inductive_step_answer(self, goal: int, action: int) -> QueryAnswer:
         return self.step_cases.get((goal, action), QueryAnswer("unknown", 0.0, why=QuerySkipped()))
 
     @staticmethod
@@ -204,7 +204,7 @@ class Prover:
             return ()
         results = []
         for action in self.actions:
-            answer = self._step_answer(goal, action)
+            answer = self._inductive_step_answer(goal, action)
             name = self.action_names[action]
             results.append(Preservation(name, PRESERVATION_STATUS[answer.status], answer.seconds, answer.why))
         return tuple(results)
@@ -230,7 +230,7 @@ class ProofExplainer:
         prover, name = self.prover, self.prover.action_names[action]
         model, prop = prover.model, prover.properties[goal]
         trace = replay_trace(model, prop, name, answer.states)
-        proved = {prover.properties[index] for index in prover.proved()}
+        proved = {prover.properties[index] for index in prover.proved_properties()}
         unassumed = [other for other in dict.fromkeys(self.others) if other not in proved and other != prop]
         unassumed = [other for other in unassumed if other.kind == "invariant"]
         return diagnose_cti(model, prop, name, trace, self.reachable, unassumed)
@@ -243,5 +243,5 @@ class ProofExplainer:
 def constrained_initial_states(model: Model) -> Iterator[State]:
     """Lazily yield the initial states that satisfy the model's constraints."""
     for state in iter_initial_states(model):
-        if all(satisfies_initially(model, constraint, state) for constraint in model.constraints()):
+        if all(holds_in_initial_state(model, constraint, state) for constraint in model.constraints()):
             yield state

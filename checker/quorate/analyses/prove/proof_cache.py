@@ -29,15 +29,15 @@ REASON_CLASSES = {cls.__name__: cls for cls in get_args(InconclusiveReason)}
 
 @dataclass
 class CachedProofs:
-    """A cache entry: `proofs` by property name, the seconds that the last check `waited` without a result, the error
-    message if the model was `refused` by the encoder, and the lemmas that inference `found`."""
+    """The cached results of proving one model. `proofs` is keyed by property name, and `found` holds inferred lemmas.
+    `waited` is the seconds last spent without a result. `refused` is the encoder's error message, if any."""
 
     proofs: dict[str, Proof] = field(default_factory=dict)
     waited: float = 0.0
     refused: str | None = None
     found: tuple[FoundLemma, ...] = ()
 
-    def is_unsettled(self, name: str) -> bool:
+    def may_need_more_time(self, name: str) -> bool:
         """Return True if more solver time could change the result for the property `name`."""
         return name not in self.proofs or self.proofs[name].status == "unknown"
 

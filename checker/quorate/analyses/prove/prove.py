@@ -34,7 +34,7 @@ from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild, as_build
-from quorate.compiler.never_enabled import is_switched_off
+from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError, ParameterError, did_you_mean
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
@@ -131,14 +131,14 @@ def prove(
             goals, candidates, k, query_time, workers or default_workers(), on_progress or (lambda line: None),
             deadline, spaces,
         )  # fmt: skip
-        attempt = partial(session.attempt, build, unbounded, for_any, explore_time)
+        attempt = partial(session.attempt_proof, build, unbounded, for_any, explore_time)
         best, inference = attempt(), None
         if lemma_time > 0:
             inference = session.infer_lemmas(build, best, lemma_time)
             if inference is not None and inference.lemmas:
                 session.candidates = [*candidates, *inference.lemmas]
                 # More hypotheses can make z3 time out on goals that it proved before, so keep the better attempt.
-                best = max(attempt(), best, key=lambda outcome: outcome.strength)
+                best = max(attempt(), best, key=lambda outcome: outcome.ranking_key)
                 inferred += inference.rendered
         failure = session.find_failure(build, best, explore_time)
     skipped = skipped_properties(model, properties)
@@ -198,7 +198,7 @@ class ProofAttempt:
     assumptions: ProofAssumptions
 
     @property
-    def strength(self) -> tuple[int, int]:
+    def ranking_key(self) -> tuple[int, int]:
         """A key for ranking attempts: (goals proved for all parameter values, goals proved in total)."""
         proved = sum(isinstance(result.verdict, Proved) for result in self.goal_results.values())
         return len(self.general.goals), proved
@@ -243,11 +243,11 @@ class ProofSession:
     def stopped(self) -> bool:
         return self.should_stop(self.deadline)
 
-    def attempt(
+    def attempt_proof(
         self, build: ModelBuild, required: Sequence[str], optional: Sequence[str], explore_time: float
     ) -> ProofAttempt:
         """Try a parameterized proof, then check the remaining goals on the smallest failing instance or on `build`."""
-        general = self.prove_general(build, required, optional) if self.goals else ParameterizedResult()
+        general = self.prove_parameterized(build, required, optional) if self.goals else ParameterizedResult()
         by_name = {result.name: result for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in by_name]
         verdict = _parameterized_verdict(general, build, self.stopped)
@@ -269,18 +269,20 @@ class ProofSession:
         self, build: ModelBuild, attempt: ProofAttempt, explore_time: float
     ) -> tuple[ModelBuild, Trace] | None:
         """Search for a failing step, unless failures are ruled out or a property is already violated."""
-        suspects, has_proofs = attempt.assumptions.failures, attempt.strength[1] > 0
+        suspects, has_proofs = attempt.assumptions.failures, attempt.ranking_key[1] > 0
         if not self.goals or isinstance(attempt.verdict, Violated) or (has_proofs and not suspects):
             return None
         free = attempt.general.parameters if attempt.general.goals else ()
-        return find_step_failure(build, free, suspects, self.spaces, self.explore_budget(explore_time))
+        return find_step_failure(build, free, suspects, self.spaces, self.exploration_seconds(explore_time))
 
-    def explore_budget(self, explore_time: float) -> float:
-        """Return `explore_time`, capped at the seconds left until the deadline."""
+    def exploration_seconds(self, explore_time: float) -> float:
+        """Return the time allowed for exploring states: `explore_time`, or the seconds until the deadline if fewer."""
         return explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
 
-    def prove_general(self, build: ModelBuild, required: Sequence[str], optional: Sequence[str]) -> ParameterizedResult:
-        """Prove the goals for all values of the `required` and `optional` parameters, or else of `required` alone."""
+    def prove_parameterized(
+        self, build: ModelBuild, required: Sequence[str], optional: Sequence[str]
+    ) -> ParameterizedResult:
+        """Prove the goals for all values of the `required` parameters and, if possible, of the `optional` ones too."""
         result, started = ParameterizedResult(), time.perf_counter()
         attempts = [tuple(dict.fromkeys([*required, *optional])), *([tuple(required)] if required and optional else [])]
         # The fixed-size encoding cannot represent unbounded integers.
@@ -345,9 +347,9 @@ class ProofSession:
         targets = [index for index in prover.indices if self.candidates[index] in goals]
         with open_solver_pool(prover.make_solver, self.workers) as pool:
             prover.run(pool, targets, self.k)
-            has_proofs = bool(prover.proved() & set(targets))
+            has_proofs = bool(prover.proved_properties() & set(targets))
             no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
-        seconds = self.explore_budget(explore_time)
+        seconds = self.exploration_seconds(explore_time)
         others = list(dict.fromkeys([*self.candidates, *build.model.model_lemmas()]))
         explainer = ProofExplainer(prover, others, self.spaces.reachable(build, seconds) if seconds > 0 else None)
         results = tuple(prover.result(goal, explainer) for goal in targets)
@@ -366,7 +368,7 @@ class ProofSession:
 
     def never_fails(self, build: ModelBuild, explore_time: float) -> bool:
         """Return True if a search visits all reachable states and no step fails."""
-        if (seconds := self.explore_budget(explore_time)) <= 0:
+        if (seconds := self.exploration_seconds(explore_time)) <= 0:
             return False
         try:
             return self.spaces.reachable(build, seconds, MAX_INSTANCE_STATES).never_fails
@@ -375,14 +377,14 @@ class ProofSession:
 
 
 def _parameterized_verdict(general: ParameterizedResult, build: ModelBuild, stopped: Callable[[], bool]) -> Verdict:
-    """Combine parameterized verdicts. A never-enabled action makes them vacuous, unless a parameter disabled it."""
+    """Combine the goals' verdicts. A proof is vacuous if an action is never enabled, unless a parameter disables it."""
     model = build.model
     # Raise if a constraint fails in an initial state: that is a model error for parameterized proofs too.
     next(constrained_initial_states(model), None)
     verdict = _combine_verdicts(
         [result.verdict for result in general.goals], _vacuity_reason(model, iter_initial_states(model), stopped)
     )
-    disabled = {action.name for action in build.system(()).actions if is_switched_off(model, action)}
+    disabled = {action.name for action in build.system(()).actions if is_disabled_by_constant(model, action)}
     idle = [name for name in dict.fromkeys(general.dead_actions) if name not in disabled]
     return Vacuous(ActionsProvedDead(tuple(idle))) if idle and isinstance(verdict, Proved) else verdict
 
@@ -397,7 +399,7 @@ def _check_lemma_names(model: Model, names: Sequence[str], props: Sequence[Prope
 
 
 def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[], bool]) -> VacuityReason | None:
-    """Return why a proof would be vacuous, or None if a step changes an initial state or time runs out."""
+    """Return why a proof would be vacuous if no step leaves the initial states. Return None otherwise or on timeout."""
     idle = dict[str, None]()
     state = None
     for state in initial:
@@ -414,7 +416,7 @@ def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[]
 
 
 def _combine_verdicts(verdicts: Sequence[Verdict], vacuity: VacuityReason | None) -> Verdict:
-    """Return the worst verdict. If all are proved, merge their lemmas, or return Vacuous if `vacuity` is given."""
+    """Return the worst verdict. If all are proofs, merge them, or return Vacuous if `vacuity` gives a reason."""
     if not verdicts:
         return Vacuous(NoInvariant())
     lemmas = [name for verdict in verdicts if isinstance(verdict, Proved) for name in verdict.lemmas]

@@ -273,7 +273,7 @@ class FiniteSolver:
         return self.encoding.decode_state(state, solution).to_data()
 
     def _minimize_cti(self, solver: Any, solution: Any) -> Any:
-        """Minimize, within a time limit, the number of parts in which the CTI differs from an initial state."""
+        """Make a counterexample to induction as similar to an initial state as the time limit allows."""
         if self.baseline is None:
             return solution
         deadline = time.perf_counter() + CTI_MINIMIZE_SECONDS

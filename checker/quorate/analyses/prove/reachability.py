@@ -42,11 +42,11 @@ class ReachableSet:
     @property
     def is_complete(self) -> bool:
         """True if the search visited every reachable state."""
-        return self.search.finished and not self.hit_limit
+        return self.search.is_fully_expanded and not self.hit_limit
 
     @property
     def search(self) -> BreadthFirstSearch:
-        """The search that continues past violations. A limit may have stopped it early."""
+        """The state space search, which does not stop at violations. It may be incomplete if it hit a limit."""
         return self._full_exploration.search
 
     def first_violated(self, names: Container[str]) -> str | None:

@@ -16,8 +16,9 @@ from quorate.data.results import PossibleFailure
 
 @dataclass(frozen=True)
 class NoFailureProof:
-    """The outcome of proving that no step fails. `failures` holds the first one not ruled out, and is empty on success.
-    The proof depends on the properties named in `lemmas` and the constraint clauses indexed by `clauses`."""
+    """The outcome of proving that no step fails. `failures` is empty on success, or else holds the first failure that
+    may occur. `lemmas` names the properties that the proof uses, and `clauses` indexes the constraint clauses it
+    uses."""
 
     failures: tuple[PossibleFailure, ...] = ()
     lemmas: frozenset[str] = frozenset()
@@ -25,18 +26,18 @@ class NoFailureProof:
 
 
 def prove_no_failure(prover: Prover, pool: SolverPool, system: ir.System) -> NoFailureProof:
-    """Prove that no step fails from a state that satisfies the proved invariants. A lemma that no goal needed is proved
-    now if this obligation needs it."""
+    """Prove that no step fails from a state that satisfies the proved invariants. If the proof relies on a lemma that
+    has not been proved yet, prove that lemma too."""
     invariants = {index for index in prover.indices if prover.properties[index].kind == "invariant"}
     core = set[int]()
     for action in prover.actions:
-        answer = _query_no_failure(prover, pool, action, invariants & prover.proved())
+        answer = _query_no_failure(prover, pool, action, invariants & prover.proved_properties())
         if answer.status != "yes" and (untried := invariants - set(prover.base_cases)):
-            retry = _query_no_failure(prover, pool, action, invariants & prover.proved() | untried)
+            retry = _query_no_failure(prover, pool, action, invariants & prover.proved_properties() | untried)
             needed = {index for index in retry.core if index >= 0}
             if retry.status == "yes":
                 prover.run(pool, needed, 1)
-                answer = retry if needed <= prover.proved() else answer
+                answer = retry if needed <= prover.proved_properties() else answer
         if answer.status != "yes":
             site = None if answer.site is None else system.sites[answer.site]
             kind, span = ("unknown", None) if site is None else (site.kind, site.span)

@@ -40,7 +40,7 @@ def find_hidden_violation(model: Model) -> HiddenByBound | None:
 
 
 def _unbounded_successors(model: Model, state: State, bound: str) -> Sequence[tuple[State, str]]:
-    """Return the successors of a state with bounds disabled, each with the bound that it is beyond, or ""."""
+    """Return a state's successors, ignoring the model's bounds. Pair each with the bound that it exceeds, or ""."""
     pruned = {} if bound else {_step_key(step): step for step in model.transitions(state) if step.cut}
     with ignoring_bounds():
         steps = [step for step in model.transitions(state) if step.state is not None]

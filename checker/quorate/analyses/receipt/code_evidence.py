@@ -68,7 +68,7 @@ def audit_tests(
 
 
 def _find_unobserved_actions(build: ModelBuild, evidence: Sequence[ConformanceEvidence]) -> Iterator[ReceiptFinding]:
-    """Yield findings for actions that no test observed. Hidden ones count only if they write what a property reads."""
+    """Report actions that no test observed. Report a hidden action only if it writes state that a property reads."""
     seen = {action for test in evidence for action, _ in test.callers}
     unseen = [name for name in evidence[0].unseen if name not in seen and all(name in test.unseen for test in evidence)]
     if unseen:

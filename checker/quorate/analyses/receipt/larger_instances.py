@@ -11,7 +11,7 @@ from quorate.analyses.check.check import check
 from quorate.analyses.check.vacuity.vacuity import larger_parameters
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import QuorateError
-from quorate.data.reasons.receipt_findings import ViolatedAtNextValue
+from quorate.data.reasons.receipt_findings import ViolatedAtLargerParameter
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated, exit_code
@@ -28,21 +28,22 @@ MAX_INSTANCE_SECONDS = 5.0
 
 @dataclass(frozen=True)
 class LargerInstances:
-    """The results at neighboring parameter values: undeclared `violations`, `declared` ones with the name of their
-    declaration, the values at which the model `holds` or the verdict is `unknown`, and the actions `enabled` in any."""
+    """The results of checking a model at neighboring parameter values. `declared` pairs each expected violation with
+    the name of its declaration, and `violations` holds the others. `holds` and `unknown` list parameter values by
+    verdict. `enabled` names the actions enabled in any instance."""
 
-    violations: tuple[ViolatedAtNextValue, ...] = ()
-    declared: tuple[tuple[str, ViolatedAtNextValue], ...] = ()
+    violations: tuple[ViolatedAtLargerParameter, ...] = ()
+    declared: tuple[tuple[str, ViolatedAtLargerParameter], ...] = ()
     holds: tuple[Mapping[str, Constant], ...] = ()
     unknown: tuple[Mapping[str, Constant], ...] = ()
     enabled: frozenset[str] = frozenset()
 
 
 def check_larger_instances(build: ModelBuild, result: CheckResult, interrupted: Callable[[], bool]) -> LargerInstances:
-    """Check the model with each numeric parameter incremented, and with each flag toggled that enables an action."""
+    """Check the model with each numeric parameter incremented, and with each flag change that enables an action."""
     disabled = {action.name for action in result.actions if action.is_off}
-    violations: list[ViolatedAtNextValue] = []
-    declared: list[tuple[str, ViolatedAtNextValue]] = []
+    violations: list[ViolatedAtLargerParameter] = []
+    declared: list[tuple[str, ViolatedAtLargerParameter]] = []
     holds: list[Mapping[str, Constant]] = []
     unknown: list[Mapping[str, Constant]] = []
     enabled = set[str]()
@@ -77,13 +78,13 @@ def check_larger_instances(build: ModelBuild, result: CheckResult, interrupted: 
     return LargerInstances(tuple(violations), tuple(declared), tuple(holds), tuple(unknown), frozenset(enabled))
 
 
-def violation_finding(trace: Trace, values: Mapping[str, object]) -> ViolatedAtNextValue:
-    return ViolatedAtNextValue(
+def violation_finding(trace: Trace, values: Mapping[str, object]) -> ViolatedAtLargerParameter:
+    return ViolatedAtLargerParameter(
         trace.property or (trace.kind if trace.fault is None else fault_result(trace).name), values
     )
 
 
-def find_declared_violation(model: type[Model], finding: ViolatedAtNextValue) -> str | None:
+def find_declared_violation(model: type[Model], finding: ViolatedAtLargerParameter) -> str | None:
     """Return the name under which the model or a variant declares this violation at the same parameters, or None."""
     declared = [(name, model, v) for name, v in inspect.getmembers_static(model) if isinstance(v, ExpectedViolation)]
     declared += [(variant.__name__, variant, variant.expected) for variant in find_variants(model) if variant.expected]

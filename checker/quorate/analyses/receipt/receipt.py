@@ -35,9 +35,9 @@ from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.reasons.receipt_caveats import (
     FAULT_CAVEATS,
     BeyondBoundsUnchecked,
+    DeclaredViolation,
     DisabledActions,
     FaultNotModeled,
-    KnownLimit,
     LargerSizesUnchecked,
     NoConformanceTests,
     NoLivenessProperty,
@@ -182,7 +182,7 @@ class _ReceiptBuilder:
             self.caveats.append(BeyondBoundsUnchecked(tuple(dict.fromkeys(cut.condition for cut in result.cuts))))
         disabled = tuple(action.name for action in result.actions if action.is_off)
         self.caveats += [DisabledActions(disabled)] if disabled else []
-        self.caveats += [KnownLimit(v.broken, v.parameters, name) for name, v in self.larger.declared]
+        self.caveats += [DeclaredViolation(v.broken, v.parameters, name) for name, v in self.larger.declared]
         proved = () if self.proof is None or self.proof.possible_failures else self.proof.unbounded
         held = {name: value for values in self.larger.holds for name, value in values.items() if name not in proved}
         if held:
@@ -230,7 +230,7 @@ def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptF
 
 
 def _untested_faults(setup: CheckSetup, build: ModelBuild) -> Iterator[FaultNotModeled]:
-    """Yield a caveat for each kind of fault that applies to the model, provided that no faults were injected."""
+    """If the check injected no faults, yield a caveat for each kind of fault that it could have injected."""
     for kind in () if setup.faults else FAULT_CAVEATS:
         try:
             with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)

@@ -89,7 +89,7 @@ class CallSampler:
             self.samples.setdefault(name, []).extend(samples)
 
     def sample_good_steps(self, state: State, is_good: Callable[[State], bool]) -> None:
-        """Record the calls made by steps from `state` whose successor satisfies `is_good`."""
+        """Take steps from `state`, and record the method calls of each step whose successor satisfies `is_good`."""
         for action in self.actions.values():
             for arguments, before in _sample_choices(self.model.choices(action, state)):
                 step = self.model._run_action(action, arguments, before)

@@ -30,8 +30,8 @@ GHOST_WRITE_COST = 3.0
 
 @dataclass(frozen=True)
 class Candidate:
-    """A candidate repair. `size` is its syntactic cost, and `preserved` is the fraction of sampled good steps that it
-    still allows. If it has `conditions`, it has no effect on calls in which they all hold."""
+    """A candidate repair. `size` is its syntactic cost, and `preserved` is the fraction of sampled violation-free steps
+    that it allows. `conditions` are the guards that it adds; calls that satisfy them all are unaffected."""
 
     edits: tuple[Edit, ...]
     size: float
@@ -41,8 +41,8 @@ class Candidate:
 
     @property
     def similarity_key(self) -> frozenset[tuple[str, frozenset[str]]]:
-        """The identifiers that the candidate mentions in each method. Comparing the same terms with another operator
-        gives the same key; assigning one to the other does not."""
+        """A key for detecting near-duplicate candidates, built from the identifiers that they mention in each method.
+        `a < b` and `a <= b` get the same key, whereas `a = b` gets a different one."""
         fragments = [(c.method, c.text) for c in self.conditions] or [(c.method, c.code) for c in self.edits]
         return frozenset((method, frozenset(re.findall(r"[^\W\d]\w*| = ", text))) for method, text in fragments)
 
@@ -58,7 +58,7 @@ class CandidateGenerator:
     def __init__(
         self, model: Model, methods: Mapping[str, EditableMethod], sampler: CallSampler, *, liveness: bool = False
     ) -> None:
-        """For a `liveness` violation, a required event never happens, so the defect may be in any method."""
+        """Set `liveness` for a liveness violation: a required event never happens, so any method may be at fault."""
         self.model, self.methods, self.sampler = model, methods, sampler
         self.is_liveness = liveness
         self.synthesizer = GuardSynthesizer(model, methods, sampler)
@@ -93,7 +93,7 @@ class CandidateGenerator:
         return [self._penalize_ghost_writes(candidate) for candidate in unique.values()]
 
     def _penalize_ghost_writes(self, candidate: Candidate) -> Candidate:
-        """Raise the cost of a candidate that changes a ghost write, because it may merely hide the failure."""
+        """Raise the cost of a candidate that edits a write to a ghost variable, which may merely hide the failure."""
         rewrites = [edit for edit in candidate.edits if edit.kind in ("instead", "without", "only if")]
         hides = any((edit.method, edit.node_index) in self._ghost_writes for edit in rewrites)
         return replace(candidate, size=candidate.size + GHOST_WRITE_COST) if hides else candidate
@@ -126,7 +126,7 @@ class CandidateGenerator:
 
     def _add_guards(self, method: EditableMethod, conditions: Sequence[CandidateGuard]) -> Iterator[Candidate]:
         """Yield candidates that add a `require` to an action or strengthen one of the method's conditions."""
-        decisions = list(_find_decisions(method))
+        decisions = list(_find_conditions(method))
         for guard in conditions:
             if self._is_action(method):
                 yield Candidate((_add_require(method, guard.text),), guard.size, guard.preserved, (guard,))
@@ -137,7 +137,7 @@ class CandidateGenerator:
 
     def _mutate_exprs(self, method: EditableMethod) -> Iterator[Candidate]:
         """Yield candidates that change one operator or constant, or make an assignment monotonic with `max`."""
-        excluded = {id(part) for node in method.nodes for part in _excluded_operands(node)}
+        excluded = {id(part) for node in method.nodes for part in _operands_to_keep(node)}
         for statement in method.body:
             for node in ast.walk(statement):
                 if isinstance(node, ast.expr) and id(node) not in excluded:
@@ -268,7 +268,7 @@ def _add_require(method: EditableMethod, condition: str) -> Edit:
     return method.edit(method.body[first - 1], "after", new) if first else method.edit(method.body[0], "before", new)
 
 
-def _find_decisions(method: EditableMethod) -> Iterator[tuple[ast.expr, str]]:
+def _find_conditions(method: EditableMethod) -> Iterator[tuple[ast.expr, str]]:
     """Yield each condition that a method branches on, returns or assigns, with its assignment target or ""."""
     for node in method.nodes:
         match node:
@@ -289,8 +289,8 @@ def _is_boolean(node: ast.expr) -> bool:
     return False
 
 
-def _excluded_operands(node: ast.AST) -> Sequence[ast.expr]:
-    """Return the operands that are unlikely to be off by one: increments, counted elements, factors and divisors."""
+def _operands_to_keep(node: ast.AST) -> Sequence[ast.expr]:
+    """Return the operands unlikely to be off by one: increments, the 1 in `sum(1 for ...)`, factors and divisors."""
     match node:
         case ast.AugAssign(value=ast.Constant() as constant):
             return [constant]

@@ -21,8 +21,8 @@ class _RowRead:
 
 
 def conditional_update_edits(method: EditableMethod, tables: Mapping[str, DatabaseTable]) -> Iterator[Edit]:
-    """Yield edits that add one condition to an UPDATE or DELETE: either a condition of an earlier read of the same
-    table, or that a column still has the value the method last saw."""
+    """Yield edits that add one filter to an UPDATE or DELETE. The filter either repeats a condition from an earlier
+    read of the table, or checks that a column is unchanged since the method last accessed it."""
     reads = [read for node in method.nodes if isinstance(node, ast.Assign) for read in _row_reads(node, tables)]
     for node in method.nodes:
         match node:
@@ -43,7 +43,7 @@ def conditional_update_edits(method: EditableMethod, tables: Mapping[str, Databa
 
 
 def _row_reads(node: ast.Assign, tables: Mapping[str, DatabaseTable]) -> Iterator[_RowRead]:
-    """Yield the read if the statement has the form `row = <query>.first()` or `row = <query>.get()`."""
+    """Yield a `_RowRead` if the statement has the form `row = <query>.first()` or `row = <query>.get()`."""
     match node:
         case ast.Assign(
             targets=[ast.Name(id=variable)],

@@ -51,7 +51,7 @@ def find_full_network(site: Site | None, model: Model) -> str:
 
 
 def apply_keywords(declared: Declaration, keywords: str) -> Declaration:
-    """Return a copy of a declaration with `keywords`, one of this module's constants, applied."""
+    """Return a copy of a declaration with `keywords` applied. It must be a constant of this module, like `DURABLE`."""
     result = copy.copy(declared)
     if keywords == DURABLE:
         result.durable = True

@@ -84,7 +84,7 @@ class EditableMethod:
 
     @functools.cached_property
     def accesses(self) -> set[tuple[str, str]]:
-        """The (attribute, key) pairs that the method accesses; see `find_accesses`."""
+        """The `self` attributes that the method mentions, each paired with the source of its subscript or ""."""
         return find_accesses(self.source.tree, self.self_name)
 
     @functools.cached_property
@@ -92,7 +92,7 @@ class EditableMethod:
         return {name for name, _ in self.accesses}
 
     @functools.cached_property
-    def scanned_variables(self) -> set[str]:
+    def loop_indexed_variables(self) -> set[str]:
         """The variables that the method indexes with a loop or comprehension variable."""
         bound = loop_vars(self.source.tree)
         return {name for name, key in self.accesses if bound.intersection(re.findall(r"\w+", key))}
@@ -198,7 +198,7 @@ def _rewrite_copy(method: EditableMethod, edits: SwitchedEdits) -> ast.FunctionD
 
 
 class _EditApplier(ast.NodeTransformer):
-    """A transformer that applies edits to a tree in place, guarding switched edits by tests of the switch variable."""
+    """An AST transformer that applies edits in place. A numbered edit runs only if the switch variable selects it."""
 
     def __init__(self, tree: ast.FunctionDef, edits: SwitchedEdits, self_name: str) -> None:
         nodes, self.self_name = list(ast.walk(tree)), self_name
@@ -230,11 +230,11 @@ class _EditApplier(ast.NodeTransformer):
             conditions = [self._switched_condition(number, edit.code) for number, edit in by_kind["only if"]]
             result = ast.If(_conjunction(conditions), _as_list(result), [])
         if by_kind["before"] or by_kind["after"]:
-            return [*self._inserted(by_kind["before"]), *_as_list(result), *self._inserted(by_kind["after"])]
+            return [*self._insertions(by_kind["before"]), *_as_list(result), *self._insertions(by_kind["after"])]
         return result
 
-    def _inserted(self, edits: SwitchedEdits) -> Iterable[ast.stmt]:
-        """Yield the statements that insertion edits add, each guarded by its switch value."""
+    def _insertions(self, edits: SwitchedEdits) -> Iterable[ast.stmt]:
+        """Yield the statements to insert. Those of a numbered edit run only if the switch variable selects it."""
         for number, edit in edits:
             statements = ast.parse(edit.code).body
             if number is None:
@@ -247,7 +247,7 @@ class _EditApplier(ast.NodeTransformer):
                 yield ast.If(self._switch_test(number), statements, [])
 
     def _replace(self, edits: SwitchedEdits, old: Any) -> Any:
-        """Build a node that evaluates the active replacement, or `old` if none is active."""
+        """Build a node that runs the replacement selected by the switch variable, or `old` if none is selected."""
         if edits[0][0] is None:
             return self._parse_replacement(edits[0][1], old)
         numbers = [number for number, _ in edits if number is not None]
@@ -256,17 +256,17 @@ class _EditApplier(ast.NodeTransformer):
             if len(numbers) == 1
             else parse_expr(f"{self.self_name}.{SWITCH_VARIABLE} in {tuple(numbers)}")
         )
-        return self._branch(test, self._dispatch(edits, old), old, old)
+        return self._make_if(test, self._if_tree(edits, old), old, old)
 
-    def _dispatch(self, edits: SwitchedEdits, old: Any) -> Any:
-        """Select a replacement by binary search on the switch, because a linear chain would nest too deeply."""
+    def _if_tree(self, edits: SwitchedEdits, old: Any) -> Any:
+        """Build a balanced tree of tests that selects a replacement. A linear chain would nest too deeply."""
         if len(edits) == 1:
             return self._parse_replacement(edits[0][1], old)
         half = len(edits) // 2
         middle = edits[half][0]
         assert middle is not None
-        return self._branch(
-            self._switch_test(middle, "<"), self._dispatch(edits[:half], old), self._dispatch(edits[half:], old), old
+        return self._make_if(
+            self._switch_test(middle, "<"), self._if_tree(edits[:half], old), self._if_tree(edits[half:], old), old
         )
 
     @staticmethod
@@ -274,14 +274,14 @@ class _EditApplier(ast.NodeTransformer):
         return parse_expr(edit.code) if isinstance(old, ast.expr) else ast.parse(edit.code).body
 
     @staticmethod
-    def _branch(test: ast.expr, then: Any, otherwise: Any, old: Any) -> Any:
+    def _make_if(test: ast.expr, then: Any, otherwise: Any, old: Any) -> Any:
         if isinstance(old, ast.expr):
             return ast.IfExp(test, then, otherwise)
         return ast.If(test, _as_list(then), _as_list(otherwise))
 
 
 def rejected_switch_values(error: LoadError) -> set[int]:
-    """Return the switch values of the edits that caused a compile error, as far as its spans identify them."""
+    """Return the numbers of the candidate edits whose code contains the location of a compile error."""
     spans = [diagnostic.span for diagnostic in error.diagnostics if diagnostic.span is not None]
     return {number for span in spans if span.path.endswith(PATH_SUFFIX) for number in _switch_values_at(span)}
 

@@ -31,8 +31,8 @@ MIN_SAMPLES_TO_REJECT = 8
 
 @dataclass(frozen=True)
 class CandidateGuard:
-    """A condition that is false in some call of `method` in a counterexample. `size` is its syntactic cost, and
-    `preserved` is the fraction of good samples in which it holds."""
+    """A condition that would block some call of `method` in a counterexample. `size` is its syntactic cost, and
+    `preserved` is the fraction of sampled violation-free calls that it allows."""
 
     method: str
     text: str
@@ -199,8 +199,8 @@ def negate(tree: ast.expr) -> str:
 
 
 def _adapt_to_scope(cond: _ExistingCondition, self_name: str, scope: Mapping[str, Type]) -> Iterator[ast.expr]:
-    """Yield the variants of a condition in which the arguments in `scope` replace either the names that are out of
-    scope or whole attribute chains on those names, such as `m.src`."""
+    """Yield copies of a condition from elsewhere in the model, rewritten to use the arguments in `scope`. An argument
+    replaces each unavailable name, such as `m`, or each attribute chain on one, such as `m.src`."""
     missing = {name for name in cond.names if name not in scope and not hasattr(builtins, name) and name[0].islower()}
     chains = {ast.unparse(part) for part in _attribute_chains(cond.tree) if _root_name(part) in missing}
     # Rename loop variables that would capture an argument.
@@ -257,7 +257,7 @@ def _flatten_operands(operands: Sequence[ast.expr]) -> Iterator[ast.expr]:
 
 
 def conjoin(condition: ast.expr, guard: str) -> str:
-    """Return the source of `condition and guard`, or just the guard for True and its negation for False."""
+    """Return the source of `condition and guard`. A literal True becomes `guard`, and a literal False `not guard`."""
     if isinstance(condition, ast.Constant) and condition.value is False:
         return negate(parse_expr(guard))
     if isinstance(condition, ast.Constant) and condition.value is True:

@@ -44,8 +44,9 @@ GoodStep: TypeAlias = tuple[PackedWords, int, PackedWords]
 
 @dataclass(frozen=True)
 class PackedTrace:
-    """A counterexample as packed states (with the switch at 0) and action indices. A final step that fails at `site`
-    has no successor. `violated` names the property or error. If `is_liveness`, the path loops or stops at its end."""
+    """A counterexample as packed states, with no candidate selected, and action indices. `violated` names the property
+    or error. A final step that fails at `site` has no successor. If `is_liveness`, the path loops or stops at its
+    end."""
 
     states: tuple[PackedWords, ...]
     actions: tuple[int, ...]
@@ -97,7 +98,7 @@ class MutantSchema:
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, at: TracebackType | None) -> None:
         self.stepper.close()
 
-    def mask(self, include: Callable[[str], bool]) -> PackedWords:
+    def variable_mask(self, include: Callable[[str], bool]) -> PackedWords:
         """Return the bit mask of the variables whose names satisfy `include`."""
         offsets = self.kernel.layout.offsets
         bits = sum(
@@ -107,27 +108,28 @@ class MutantSchema:
         )
         return tuple(bits >> WORD * n & (1 << WORD) - 1 for n in range(self.kernel.layout.words))
 
-    def shift_switch(self, state: PackedWords, delta: int) -> PackedWords:
+    def add_to_switch(self, state: PackedWords, delta: int) -> PackedWords:
+        """Return the packed state with `delta` added to the switch variable, which selects the active candidate."""
         return (*state[: self._word], state[self._word] + delta * self._unit, *state[self._word + 1 :])
 
     def new_search(self, number: int, limits: Limits) -> BreadthFirstSearch:
         """Create a single-threaded search with candidate `number` active, by default limited to the free memory."""
         limits = replace(limits, max_memory=limits.max_memory or default_memory_limit())
-        starts = [self.shift_switch(state, number) for state in self.initial.states]
+        starts = [self.add_to_switch(state, number) for state in self.initial.states]
         search = BreadthFirstSearch(self.kernel, starts, list(self.initial.dropped), limits, threads=1)
         search.interrupted = self.interrupted
         return search
 
     # -- replaying known counterexamples
 
-    def reproduces(self, number: int, failure: PackedTrace) -> bool:
+    def reproduces_violation(self, number: int, failure: PackedTrace) -> bool:
         """Return True if replaying a known counterexample on candidate `number` still ends in a real violation. The
         replay skips disabled actions and picks the successor with the least Hamming distance to the recorded state."""
         if failure.is_liveness:
             return False
-        state = self.shift_switch(failure.states[0], number)
+        state = self.add_to_switch(failure.states[0], number)
         for action, recorded in zip(failure.actions, failure.states[1:], strict=False):
-            expected, nearest, min_distance = self.shift_switch(recorded, number), state, None
+            expected, nearest, min_distance = self.add_to_switch(recorded, number), state, None
             for taken, successor in self.stepper.expander.successors(state):
                 if taken == action:
                     distance = sum((a ^ b).bit_count() for a, b in zip(successor, expected, strict=True))
@@ -158,11 +160,11 @@ class MutantSchema:
     # -- preserved behavior
 
     def replay(self, number: int, good: Sequence[GoodStep], watched: PackedWords) -> tuple[bool, ...]:
-        """Return, for each good step, whether the candidate still takes it, comparing only the `watched` bits."""
+        """Return, for each violation-free step, whether the candidate reproduces its effect on the `watched` bits."""
         preserved = []
         for old, action, new in good:
             expected = _apply_mask(new, watched)
-            steps = self.stepper.expander.successors(self.shift_switch(old, number))
+            steps = self.stepper.expander.successors(self.add_to_switch(old, number))
             preserved.append(any(taken == action and _apply_mask(other, watched) == expected for taken, other in steps))
         return tuple(preserved)
 
@@ -197,7 +199,7 @@ class MutantSchema:
                 return CandidateResult(unknown=Inconclusive(limit.why).reason)
             if result is not None:
                 return result
-            digest = state_set_digest(search, self.mask(lambda name: name != SWITCH_VARIABLE))
+            digest = state_set_digest(search, self.variable_mask(lambda name: name != SWITCH_VARIABLE))
             return CandidateResult(states=search.store.count, steps=count_steps_by_action(search), digest=digest)
         finally:
             search.close()
@@ -208,7 +210,7 @@ class MutantSchema:
         path += [] if first.successor is None else [first.successor]
         actions = [search.expander.action_between(old, new) for old, new in pairwise(path)]
         last = [first.action] if first.action is not None and first.successor is None else []
-        states = tuple(self.shift_switch(state, -number) for state in path)
+        states = tuple(self.add_to_switch(state, -number) for state in path)
         if first.property is not None:
             name = self.safety[first.property].name
         else:
@@ -233,14 +235,14 @@ class MutantSchema:
         native = [self.model.state_from_data(step.state) for step in trace.steps]
         path = [state for state, _ in groupby(map(self.kernel.codec.encode, native))]
         actions = [search.expander.action_between(old, new) for old, new in pairwise(path)]
-        states = tuple(self.shift_switch(state, -number) for state in path)
+        states = tuple(self.add_to_switch(state, -number) for state in path)
         return PackedTrace(states, tuple(action for action in actions if action is not None), name, is_liveness=True)
 
 
 def compile_candidates(
     target: RepairTarget, changes: Sequence[tuple[Edit, ...]], cache_dir: Path | None, interrupted: Callable[[], bool]
 ) -> Iterator[tuple[int, MutantSchema, int]]:
-    """Yield (index, schema, switch value) for each change that compiles. A schema may be closed by the next item."""
+    """Yield (index, schema, number in the schema) for each change that compiles. Advancing may close the schema."""
     batch = [index for index, edits in enumerate(changes) if all(edit.kind not in STANDALONE_KINDS for edit in edits)]
     yield from _compile_batch(target, changes, batch, cache_dir, interrupted)
     for index, edits in enumerate(changes):
@@ -275,7 +277,7 @@ def _compile_batch(
 
 
 def preservation_score(preserved: Sequence[bool], good: Sequence[GoodStep]) -> float:
-    """Return the weighted mean of the preserved fraction of all good steps (1/3) and of the worst action (2/3)."""
+    """Score the steps that a repair preserves: 1/3 of the overall fraction plus 2/3 of the lowest per-action one."""
     total = Counter(action for _, action, _ in good)
     kept = Counter(action for (_, action, _), ok in zip(good, preserved, strict=True) if ok)
     return (kept.total() / len(good) + 2 * min(kept[a] / count for a, count in total.items())) / 3 if good else 1.0

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 
 class Comparison(NamedTuple):
-    """A comparison operator's symbol, its negation, and the operator that differs from it only on equal operands."""
+    """A comparison operator's symbol, its negation, and its strict or non-strict counterpart (`<=` for `<`)."""
 
     symbol: str
     negated: type[ast.cmpop]
@@ -37,7 +37,7 @@ def swap_operator(node: ast.Compare, operator: type[ast.cmpop]) -> str:
 
 
 def drop_each_operand(node: ast.BoolOp) -> Iterator[list[ast.expr]]:
-    """Yield the operands that remain when each one in turn is dropped."""
+    """Yield the list of operands once per operand, with that operand left out."""
     return (node.values[:index] + node.values[index + 1 :] for index in range(len(node.values)))
 
 

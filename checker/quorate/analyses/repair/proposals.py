@@ -46,8 +46,8 @@ class BehaviorSummary:
 
 @dataclass(frozen=True)
 class VerifiedCandidate:
-    """A candidate that passed model checking, with its cost. `preserved_steps` has a flag for each sampled good step
-    that it still takes, and `preserved` summarizes the flags as a score from 0 to 1."""
+    """A candidate repair that passed model checking, with its cost. `preserved_steps` records which of the sampled
+    violation-free steps it still allows, and `preserved` is the resulting score from 0 to 1."""
 
     candidate: Candidate
     result: CandidateResult
@@ -57,8 +57,8 @@ class VerifiedCandidate:
 
 
 def _is_stricter(repair: VerifiedCandidate, other: VerifiedCandidate) -> bool:
-    """Return True if `other` is a guard and `repair` forbids a strict superset of the good steps that it forbids. A
-    repair that changes a write also forbids few steps, but is not comparable with a guard."""
+    """Return True if `other` is a guard and `repair` forbids all the violation-free steps that it forbids, and more. An
+    edited write also forbids few steps, but is not comparable with a guard."""
     subset = all(theirs or not ours for ours, theirs in zip(repair.preserved_steps, other.preserved_steps, strict=True))
     return subset and repair.preserved_steps != other.preserved_steps and bool(other.candidate.conditions)
 
@@ -69,8 +69,8 @@ def _select_distinct(
     moves: Mapping[int, int],
     best: Sequence[VerifiedCandidate],
 ) -> tuple[Mend, ...]:
-    """Select the repairs to report from a list sorted by cost. Among nearly tied repairs that reach the same states,
-    prefer the one with the most `count_moves`; among syntactically similar ones, keep only the best."""
+    """Select the repairs to report from a list sorted by cost, keeping only the best of syntactically similar ones. If
+    repairs reach the same states at nearly equal cost, prefer the one with the most state-changing transitions."""
     shown: dict[object, tuple[float, int, Mend]] = {}
     seen_keys = set[object]()
     max_price = ranked[0][0] + (LOSSLESS_MARGIN if ranked[0][2].is_whole else LOSSY_MARGIN) if ranked else 0.0
@@ -95,13 +95,13 @@ def _freezes_variable(before: ReachedValues, lost_values: ReachedValues) -> bool
 
 
 def _never_interrupted() -> bool:
-    """Ignore the first Ctrl-C, so that the repairs found so far are still reported. A second Ctrl-C aborts."""
+    """Return False, so that a first Ctrl-C does not stop the found repairs from being reported. A second one aborts."""
     return False
 
 
 class RepairSelector:
-    """A comparison of verified candidates with the good behavior of the original model. `watched` masks the state bits
-    that the properties read, and `liveness` is True if a temporal property is being repaired."""
+    """A selector of the verified repairs that best preserve the model's violation-free behavior. `watched` masks the
+    state bits that the properties read, and `liveness` is True if a temporal property is being repaired."""
 
     def __init__(
         self,
@@ -116,10 +116,10 @@ class RepairSelector:
         self.target, self.base, self.model, self.cache_dir = target, base, base.model, cache_dir
         good.interrupted = _never_interrupted
         self.good_count, self.is_small = good.store.count, good.store.count <= MAX_SMALL_STATES
-        self.baseline = self._summarize(good)
+        self.baseline = self._summarize_behavior(good)
         self.watched, self.good_states, self.is_liveness = watched, project_states(good, watched), liveness
 
-    def _summarize(self, search: BreadthFirstSearch) -> BehaviorSummary:
+    def _summarize_behavior(self, search: BreadthFirstSearch) -> BehaviorSummary:
         graph = TransitionGraph(search, {}, self.cache_dir)
         return BehaviorSummary(find_action_pairs(graph), find_reached_values(self.model, search), count_moves(graph))
 
@@ -141,7 +141,7 @@ class RepairSelector:
                 if schema.temporal and (not is_complete or schema.check_liveness(search, number) is not None):
                     continue
                 if is_complete:
-                    after = self._summarize(search)
+                    after = self._summarize_behavior(search)
                     lost, unreached = self.baseline.pairs - after.pairs, self.baseline.values - after.values
                     moves[index] = after.moves
                     if schema.kernel.system.variables == self.base.kernel.system.variables:

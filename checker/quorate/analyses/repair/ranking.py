@@ -50,12 +50,12 @@ BLOCKED_RECEIVE_COST = 2.0
 
 
 def forbidden_steps_cost(candidate: Candidate) -> float:
-    """Estimate a candidate's cost for the good steps that its guards forbid in the samples."""
+    """Estimate a candidate's penalty for the sampled violation-free steps that its guards would block."""
     return FORBIDDEN_STEPS_COST * (1 - candidate.preserved)
 
 
 def _environment_cost(action: str) -> float:
-    """Return the cost of editing an action, which is nonzero if its name suggests an environment action."""
+    """Return the penalty for editing an action whose name suggests that it models the environment, or else 0."""
     match = ENVIRONMENT_ACTION.search(action)
     return 0.0 if match is None else ENVIRONMENT_COST if match[1] is None else DELAYABLE_COST
 
@@ -89,9 +89,9 @@ class RepairCostModel:
         sources = [*(method.source for method in self.methods.values()), *property_sources(model)]
         self.literals = {pair for source in sources for pair in _literal_pairs(source.tree)}
         # The initial value of a variable that a property reads is a natural literal, as in `payments == 0`.
-        observed = ((name, target.cls.lookup(name)) for name in target.property_names & set(self.variables))
+        observed = ((name, target.cls.lookup(name)) for name in target.names_used_by_properties & set(self.variables))
         self.literals |= {(name, var.init) for name, var in observed if type(var.init) is int}
-        self.clocks = {name for name in set(self.variables) - target.property_names if self._is_counter(name)}
+        self.clocks = {name for name in set(self.variables) - target.names_used_by_properties if self._is_counter(name)}
         single_use = {name for name in self.clocks if len(self._methods_using(name)) == 1}
         self.counters = {name for name in single_use if not isinstance(self.variables[name], MapType)}
 
@@ -147,7 +147,7 @@ class RepairCostModel:
         return isinstance(kind, IntType) and kind.hi - kind.lo <= 1
 
     def _access_cost(self, method: EditableMethod, edit: Edit, tree: ast.AST) -> float:
-        """Return the cost of the state that an edit reads or writes and that the method did not access before."""
+        """Return the penalty for an edit that reads or writes state that the original method does not access."""
         cost, is_global = 0.0, False
         bound = loop_vars(tree)
         # A method that accesses no state yet may index by any of its arguments at no cost.
@@ -158,7 +158,7 @@ class RepairCostModel:
                 is_global = True
             elif name in self.variables:
                 if bound.intersection(re.findall(r"\w+", key)):
-                    is_global |= name not in method.scanned_variables
+                    is_global |= name not in method.loop_indexed_variables
                 elif key and key not in keys and key.partition(".")[0] not in allowed_keys:
                     cost += NEW_CELL_COST
                 elif method.accesses and name not in method.accessed_names:

@@ -36,7 +36,7 @@ def find_reached_values(model: Model, search: BreadthFirstSearch) -> ReachedValu
 
 
 def _format_value(kind: Type, value: Any) -> str:
-    """Format a value. All values of a version type format alike, because each of them is reached eventually."""
+    """Format a value. Version numbers all get the same text, because every one of them is reached eventually."""
     inner = kind.of if isinstance(kind, OptionType) else kind
     return f"a {inner.describe()}" if isinstance(inner, VersionType) and value is not None else kind.show(value)
 

@@ -140,7 +140,7 @@ class _RepairSearch:
         with closing(_search_good_states(self.base, self.cache_dir)) as good:
             try:
                 self._sample_good_behavior(good)
-                if not self._search():
+                if not self._search_candidates():
                     stopped = "the time limit was reached"
             except KeyboardInterrupt:
                 stopped = INTERRUPTED_REASON
@@ -165,8 +165,8 @@ class _RepairSearch:
         return self.base.kernel.codec.decode(packed, self.base.model.variables)
 
     def _add_counterexample(self, failure: PackedTrace) -> None:
-        """Record a counterexample, and also its calls if the unedited model can take all of its steps. A liveness
-        counterexample is ignored unless the original failure is one too."""
+        """Record a counterexample. If the unedited model can replay it, also sample the method calls that it makes.
+        Liveness counterexamples are ignored unless the violation under repair is a liveness violation."""
         is_first = not self.failures
         if failure.is_liveness and not (is_first or self.failures[0].is_liveness):
             return
@@ -197,7 +197,7 @@ class _RepairSearch:
         for old in self._sample_states(good, NATIVE_SAMPLE_STATES):
             states = {old, *(new for _, new in good.expander.successors(old))}
             self.sampler.sample_good_steps(self._decode(old), lambda new, states=states: encode(new) in states)  # type: ignore[misc]
-        self.watched = self.base.mask(lambda name: name in self.target.property_names)
+        self.watched = self.base.variable_mask(lambda name: name in self.target.names_used_by_properties)
 
     @staticmethod
     def _sample_states(good: BreadthFirstSearch, size: int) -> Iterator[PackedWords]:
@@ -215,8 +215,8 @@ class _RepairSearch:
 
     # -- candidates
 
-    def _search(self) -> bool:
-        """Try all candidates that could rank among the best, then pairs if none works. Return False on timeout."""
+    def _search_candidates(self) -> bool:
+        """Try each candidate that could rank among the best, then pairs if none works. Return False on timeout."""
         methods = self.target.methods
         liveness = self.failures[0].is_liveness
         old_count = len(self.failing_calls)
@@ -229,7 +229,7 @@ class _RepairSearch:
         generator = CandidateGenerator(self.base.model, methods, self.sampler, liveness=liveness)
         costs = RepairCostModel(self.target, self.base.model)
         priced = [(costs.cost(candidate), candidate) for candidate in generator.generate()]
-        declarations = declaration_repairs(self.target.cls, self.target.faults, self.target.property_names)
+        declarations = declaration_repairs(self.target.cls, self.target.faults, self.target.names_used_by_properties)
         priced += [(candidate.size, candidate) for candidate in declarations]
         if not self._try_candidates(priced):
             return False
@@ -251,7 +251,7 @@ class _RepairSearch:
         return True
 
     def _find_essential_actions(self, steps: Mapping[str, Candidate]) -> None:
-        """Disable each action in turn. A counterexample that avoids an action rules out all repairs confined to it."""
+        """Disable each action in turn. If the model still fails, editing only that action cannot repair it."""
         names = list(steps)
         changes = [candidate.edits for candidate in steps.values()]
         for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, self.base.interrupted):
@@ -271,7 +271,7 @@ class _RepairSearch:
         )
 
     def _is_too_costly(self, cost: float) -> bool:
-        """Return True if no candidate with this static cost can rank among the best, given that it is a lower bound."""
+        """Return True if this lower bound on a candidate's cost already excludes it from the best repairs."""
         costs = sorted(group[0].cost for group in self.verified.values())
         return len(costs) >= MAX_COMPARED and cost >= costs[MAX_COMPARED - 1]
 
@@ -287,7 +287,7 @@ class _RepairSearch:
             # An edit that changes a variable's type also changes the packed layout.
             same_layout = schema.kernel.system.variables == self.base.kernel.system.variables
             if self._misses_counterexample(candidate) or (
-                same_layout and any(schema.reproduces(number, f) for f in self.failures[-MAX_REPLAYS:])
+                same_layout and any(schema.reproduces_violation(number, f) for f in self.failures[-MAX_REPLAYS:])
             ):
                 continue
             result = schema.check(number, Limits(max_time=time_left), liveness=self.failures[0].is_liveness or None)

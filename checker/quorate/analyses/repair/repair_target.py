@@ -40,8 +40,8 @@ class RepairTarget:
     def with_edits(
         self, always: Sequence[Edit], switched: Sequence[Sequence[Edit]] = (), extra: Mapping[str, Any] | None = None
     ) -> Model:
-        """Instantiate the model with the edits in `always`, the `switched` candidates numbered from 1, and `extra`
-        class attributes. Raise LoadError if the result is invalid."""
+        """Instantiate an edited model. The edits in `always` are unconditional, the `switched` candidates are
+        selectable by number (from 1), and `extra` adds class attributes. Raise LoadError if the result is invalid."""
         edits: dict[str, list[tuple[int | None, Edit]]] = {}
         for number, group in enumerate((always, *switched)):
             for edit in group:
@@ -64,7 +64,7 @@ class RepairTarget:
         return replace(declared, body=function, **eval(f"dict({fair[0]})")) if fair else function
 
     @functools.cached_property
-    def property_names(self) -> frozenset[str]:
+    def names_used_by_properties(self) -> frozenset[str]:
         """The model attributes that the properties use, directly or through helper methods."""
         names = set[str]()
         todo = [name for prop in self.cls.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)]
@@ -80,7 +80,7 @@ class RepairTarget:
     @functools.cached_property
     def property_helpers(self) -> frozenset[str]:
         """The helper methods that are called by properties but by no action."""
-        names = self.property_names - names_used_by_actions(self.cls)
+        names = self.names_used_by_properties - names_used_by_actions(self.cls)
         return frozenset(name for name in names if isinstance(self.cls.lookup(name), FunctionType))
 
     @functools.cached_property
@@ -111,7 +111,7 @@ class RepairTarget:
         """The actions, helpers and process steps whose source is in a file or notebook. Helpers that properties use are
         excluded, because editing them would change the specification."""
         methods = {}
-        definitions = find_methods(self.cls, names_used_by_actions(self.cls) - self.property_names)
+        definitions = find_methods(self.cls, names_used_by_actions(self.cls) - self.names_used_by_properties)
         for owner, name, source in sorted(definitions, key=lambda definition: definition[1]):
             is_overridden = owner is not next(base for base in self.cls.__mro__ if name in vars(base))
             if not is_overridden and isinstance(vars(owner)[name], ActionDeclaration | FunctionType):

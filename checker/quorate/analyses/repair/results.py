@@ -44,7 +44,7 @@ class FileChange:
 
 @dataclass(frozen=True)
 class MendPlace:
-    """The location of an edit in `method`: its `line`, and the new `text` or "without" plus the removed code."""
+    """The location of a repair's edit: a `method` and `line`. `text` is the new code, or "without <removed code>"."""
 
     method: str
     line: int

@@ -109,11 +109,11 @@ class _MethodPatcher:
         self.method, self.file = method, file
 
     def patch(self, edits: Sequence[Edit]) -> list[TextEdit]:
-        """Return the text edits of the first rendering that parses to the intended AST, or raise UnpatchableError."""
+        """Return text edits that parse to the edited AST, trying several formats, or raise UnpatchableError."""
         if all(edit.code == DISABLE_ACTION for edit in edits) and self._is_unreferenced():
             return [self._delete_method()]
         expected = _dump_body(apply_edits(self.method, edits))
-        for render in (self._render_preserving, self._render_new, self._render_parenthesized):
+        for render in (self._render_preserving, self._render_tidy, self._render_parenthesized):
             patches = [patch for edit in edits for patch in self._patch_edit(edit, render)]
             if self._reparse_body(self.file.apply_edits(patches)) == expected:
                 return patches
@@ -145,13 +145,13 @@ class _MethodPatcher:
         return TextEdit(self.file.offset(first, 0), self.file.line_end(tree.end_lineno or tree.lineno), "")
 
     def _render_preserving(self, edit: Edit, old: ast.AST) -> str:
-        return unparse_reusing(edit.code, old, self.file) if isinstance(old, ast.expr) else self._render_new(edit, old)
+        return unparse_reusing(edit.code, old, self.file) if isinstance(old, ast.expr) else self._render_tidy(edit, old)
 
-    def _render_new(self, edit: Edit, _: ast.AST) -> str:
+    def _render_tidy(self, edit: Edit, _: ast.AST) -> str:
         return tidy_source(edit.code, most_common_quote(self.file))
 
     def _render_parenthesized(self, edit: Edit, old: ast.AST) -> str:
-        return f"({self._render_new(edit, old)})"
+        return f"({self._render_tidy(edit, old)})"
 
     def _patch_edit(self, edit: Edit, render: Callable[[Edit, ast.AST], str]) -> Iterator[TextEdit]:
         if edit.kind == "fair":
@@ -180,11 +180,11 @@ class _MethodPatcher:
             yield TextEdit(line_start, self.file.line_end(node.end_lineno), "")
             return
         if edit.kind == "only if":
-            yield TextEdit(line_start, line_start, f"{indent}if {self._render_new(edit, node)}:{newline}{INDENT}")
+            yield TextEdit(line_start, line_start, f"{indent}if {self._render_tidy(edit, node)}:{newline}{INDENT}")
             for lineno in range(node.lineno + 1, node.end_lineno + 1):
                 yield TextEdit(self.file.offset(lineno, 0), self.file.offset(lineno, 0), INDENT)
             return
-        lines = textwrap.indent(self._render_new(edit, node), indent).splitlines()
+        lines = textwrap.indent(self._render_tidy(edit, node), indent).splitlines()
         new = "".join(f"{text}{newline}" for text in lines)
         if edit.kind == "before":
             yield TextEdit(line_start, line_start, new)

@@ -81,7 +81,7 @@ def is_compatible(first: Type, second: Type) -> bool:
 
 
 def user_variables(model: Model) -> dict[str, Type]:
-    """Return the variables that the user declared, without those added for faults, version counters or the switch."""
+    """Return the state variables that the user declared, excluding generated ones such as fault counters."""
     injected = {name for owner in user_classes(type(model)) if "fault_actions" in vars(owner) for name in vars(owner)}
     return {
         name: kind
@@ -91,7 +91,7 @@ def user_variables(model: Model) -> dict[str, Type]:
 
 
 class TermEnumerator:
-    """The terms available in a method, given its name for `self`, its argument types and its global namespace."""
+    """An enumerator of the typed expressions that can be built from a method's arguments and the model's state."""
 
     def __init__(self, model: Model, self_name: str, scope: Mapping[str, Type], namespace: Mapping[str, Any]) -> None:
         self.model, self.self_name = model, self_name

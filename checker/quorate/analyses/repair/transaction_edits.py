@@ -41,8 +41,8 @@ def repair_transactions(
     time_left: Callable[[], float],
     needed: Container[str],
 ) -> Iterator[tuple[Mend, ...]]:
-    """Try the repairs of each transaction, cheapest first, and yield one tuple per attempt: the repair if it is
-    verified and patchable, or else nothing. A conditional update must leave the `needed` actions reachable."""
+    """Try the candidate repairs of each transaction, cheapest first. Yield `(repair,)` for each that is verified and
+    can be patched, and `()` for the others. A conditional update must leave the `needed` actions reachable."""
     database = DeclaredDatabase(target.cls)
     for name, transaction in database.transactions.items():
         source = SourceCache().function(transaction.body)

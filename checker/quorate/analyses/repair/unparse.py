@@ -64,17 +64,17 @@ class _SubtreeMarker(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> ast.AST:
         original = self.old_by_dump.get(ast.dump(node)) if isinstance(node, ast.expr) else None
         if original is not None:
-            return self._mark(original)
+            return self._insert_placeholder(original)
         if isinstance(node, ast.BoolOp):
             for count in range(len(node.values) - 1, 1, -1):
                 # A new operand is appended to the old ones, so look for the old expression as a prefix.
                 prefix = self.old_by_dump.get(ast.dump(ast.BoolOp(node.op, node.values[:count])))
                 if prefix is not None:
-                    node.values[:count] = [self._mark(prefix)]
+                    node.values[:count] = [self._insert_placeholder(prefix)]
                     break
         return self.generic_visit(node)
 
-    def _mark(self, original: ast.expr) -> ast.expr:
+    def _insert_placeholder(self, original: ast.expr) -> ast.expr:
         self.marked.append(original)
         return ast.Name(PLACEHOLDER.format(len(self.marked) - 1), ast.Load())
 

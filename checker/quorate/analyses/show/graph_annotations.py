@@ -13,8 +13,8 @@ from quorate.search.interpreted_search import InterpretedEdge, InterpretedGraph
 
 
 class GraphAnnotations:
-    """The flags (see `results.FLAGS`) of each state and step of a state space, by index. `trace_positions` maps each
-    state of the marked trace to the number of steps before its first occurrence."""
+    """The flags (see `results.FLAGS`) of each state and step in a state graph, by index. `trace_positions` maps each
+    state of the highlighted trace to the number of steps before its first occurrence."""
 
     def __init__(self, space: InterpretedGraph) -> None:
         self.space = space

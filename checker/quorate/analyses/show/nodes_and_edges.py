@@ -17,7 +17,7 @@ from quorate.language.state import State
 NodesAndEdges = tuple[tuple[StateNode, ...], tuple[StateEdge, ...]]
 
 
-def build_ungrouped(annotations: GraphAnnotations) -> NodesAndEdges:
+def build_ungrouped_graph(annotations: GraphAnnotations) -> NodesAndEdges:
     """Return a node for each state and an edge for each step, in discovery order."""
     space, depths = annotations.space, annotations.compute_depths()
     nodes = [
@@ -81,7 +81,7 @@ class _EdgeBundle:
     violates: dict[str, None] = field(default_factory=dict)
 
 
-def build_grouped(annotations: GraphAnnotations, keys: Sequence[StateExpression]) -> NodesAndEdges:
+def build_grouped_graph(annotations: GraphAnnotations, keys: Sequence[StateExpression]) -> NodesAndEdges:
     """Return a node per group of states that agree on all `keys`, and an edge per action between two groups. Raises
     UsageError if an expression fails in some state."""
     space, depths = annotations.space, annotations.compute_depths()

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate.analyses.show.graph_annotations import GraphAnnotations
-from quorate.analyses.show.nodes_and_edges import build_grouped, build_ungrouped
+from quorate.analyses.show.nodes_and_edges import build_grouped_graph, build_ungrouped_graph
 from quorate.analyses.show.results import StateGraph
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.trace import Trace
@@ -56,7 +56,7 @@ def state_graph(
             annotations.mark_lasso(trace, model)
     else:
         annotations = _explore_around(search, around, radius)
-    nodes, edges = build_grouped(annotations, keys) if keys else build_ungrouped(annotations)
+    nodes, edges = build_grouped_graph(annotations, keys) if keys else build_ungrouped_graph(annotations)
     return StateGraph(
         model=type(model).__name__,
         parameters=model.parameter_values,
@@ -81,7 +81,7 @@ def failure_graph(model: Model, trace: Trace) -> StateGraph:
     except TooManyStatesError:
         radius = 0
         annotations = _explore_around(search, trace, radius)
-    nodes, edges = build_ungrouped(annotations)
+    nodes, edges = build_ungrouped_graph(annotations)
     lassos, around = tuple(dict.fromkeys(annotations.lassos)), trace.property or trace.kind
     graph = StateGraph(trace.model, trace.parameters, nodes, edges, lassos=lassos, around=around, radius=radius)
     return replace(graph, hidden=trace.hidden)

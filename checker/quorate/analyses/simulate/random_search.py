@@ -12,7 +12,7 @@ from quorate.analyses.simulate.shrink import PackedState, WalkFailure
 from quorate.analyses.simulate.walks import WALKS_PER_BLOCK, WalkBlock, Walker, WalkerPool, WalkEvent, WalkResults
 from quorate.codegen.kernel import Kernel
 from quorate.compiler.ir_walk import write_set
-from quorate.compiler.never_enabled import is_switched_off
+from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import UsageError
 from quorate.data.results import Walks
 from quorate.language.display_hints import hidden_variables
@@ -82,7 +82,7 @@ class RandomWalkSearch(BreadthFirstSearch):
                 self.last_report = now
                 self.on_walks(self.walk_statistics(now - self.start_time))
             is_last = results.failure is not None or self.totals.walks == self.max_walks or self._should_stop()
-            if self.kernel.code.quick and self._is_long() and not is_last:
+            if self.kernel.code.quick and self._is_long_running() and not is_last:
                 self._optimize_kernel()
         totals = self.totals
         tally.enabled, tally.generated = list(totals.counts[::2]), list(totals.counts[1::2])
@@ -124,7 +124,7 @@ class RandomWalkSearch(BreadthFirstSearch):
         return WalkBlock(number, count, list(self.paths[stage]), stage, frozenset(rare))
 
     def _add_stage_path(self, stage: int, path: PackedPath) -> None:
-        """Keep a path as a starting point. If the stage is full, evict the longest of four random paths."""
+        """Save a path to a stage as a start for later walks. At capacity, evict the longest of four random paths."""
         stored = self.paths.setdefault(stage, {})
         if len(stored) >= MAX_PATHS_PER_STAGE:
             del stored[max(self.random.sample(list(stored), 4), key=lambda state: len(stored[state]))]
@@ -159,21 +159,21 @@ class RandomWalkSearch(BreadthFirstSearch):
         return Walks(self.seed, totals.walks, totals.longest, sum(totals.taken), seconds)
 
     def unchanged_variables(self, model: Model) -> tuple[str, ...]:
-        """Return the variables that had one value in all walks, unless hidden or written by a disabled action."""
+        """Return the variables that had the same value in all walks, unless hidden or written by a disabled action."""
         bits = list(self.totals.changed)
         for state in self.initial:
             bits = [bit | word ^ first for bit, word, first in zip(bits, state, self.initial[0], strict=True)]
         system = self.kernel.system
-        idle = write_set(tuple(action.body for action in system.actions if is_switched_off(model, action)))
+        idle = write_set(tuple(action.body for action in system.actions if is_disabled_by_constant(model, action)))
         names = [system.variables[index][0] for index in idle]
         names += hidden_variables(model)
         constant = constant_variables(self.kernel, bits) if self.initial else ()
         return tuple(name for name in constant if name not in names)
 
     @property
-    def finished(self) -> bool:
-        """True if no step is possible at all; otherwise another walk may always find something new. False if time ran
-        out before the first step."""
+    def is_fully_expanded(self) -> bool:
+        """True only if the walks showed that no step is possible. In any other case, including a timeout before the
+        first step, another walk might find something new."""
         totals = self.totals
         has_ended = not self.initial or totals.ended or any(totals.cuts) or any(totals.dropped)
         return totals.failure is None and not any(totals.counts) and bool(has_ended)
@@ -185,5 +185,5 @@ class RandomWalkSearch(BreadthFirstSearch):
 
     @property
     def coverage(self) -> list[int]:
-        """The coverage words, as defined in `quorate.codegen.coverage`."""
+        """The condition coverage bits of all walks, packed into words as in `quorate.codegen.coverage`."""
         return list(self.totals.coverage)

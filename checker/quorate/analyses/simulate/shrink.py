@@ -35,7 +35,7 @@ class WalkFailure:
 def shrink_failure(
     model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure, *, deadlock: bool
 ) -> WalkFailure:
-    """Return a failure that is no longer than the given one. `safety` lists the properties in the kernel."""
+    """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties."""
     failure = _shrink_by_shortcuts(kernel, failure, deadlock)
     if failure.violation.kind in ("invariant", "step_invariant"):
         shorter = _StepRemover(model, kernel, safety, failure).shrink()
@@ -45,8 +45,8 @@ def shrink_failure(
 
 
 def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -> WalkFailure:
-    """Shorten a failure with repeated bounded breadth-first searches. Each search finds either a violation or a
-    shortest path to a later state of the failure, where the next one starts."""
+    """Shorten a counterexample with repeated bounded breadth-first searches. Each search finds a violation or a
+    shortcut to a later state of the path. The next search starts from that state."""
     prefix: list[PackedState] = []
     rest = failure.path
     while True:

@@ -107,7 +107,7 @@ def simulate(
             search.run()
             stats = search.walk_statistics(time.perf_counter() - search.start_time)
             stopped = None
-            if not search.finished:
+            if not search.is_fully_expanded:
                 stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=stop()))
             result = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir).build(
                 Seconds(0.0, 0.0, compiled - started + search.compile_seconds, stats.seconds), deadlock=deadlock

@@ -16,7 +16,7 @@ from queue import SimpleQueue
 from typing import Any
 
 from quorate.analyses.simulate.shrink import PackedState
-from quorate.analyses.simulate.walks_codegen import WalkCell, compile_walk_kernel
+from quorate.analyses.simulate.walks_codegen import WalkField, compile_walk_kernel
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
@@ -30,8 +30,7 @@ INT64 = ctypes.c_int64
 
 @dataclass(frozen=True)
 class WalkEvent:
-    """A violation, or a witness of a `@reachable` property, that a walk reached after `steps` steps. `violation.state`
-    is not meaningful."""
+    """A violation, or a witness of a `@reachable` property, found after `steps` steps. `violation.state` is unused."""
 
     walk: int
     steps: int
@@ -108,7 +107,7 @@ class Walker:
         system, self.words = kernel.system, kernel.layout.words
         self.actions = len(system.actions)
         self.states, self.next_states = ((ctypes.c_uint64 * (WALKS_PER_BLOCK * self.words))() for _ in range(2))
-        self.walks = (ctypes.c_uint64 * (WALKS_PER_BLOCK * WalkCell.CELLS))()
+        self.walks = (ctypes.c_uint64 * (WALKS_PER_BLOCK * WalkField.CELLS))()
         self.weights = (ctypes.c_uint8 * (WALKS_PER_BLOCK * self.actions))()
         capacity = BUFFER_CAPACITY + max(map(max_fan_out, system.actions), default=1)
         self.buffer = (ctypes.c_uint64 * ((capacity + 1) * self.words))()
@@ -236,7 +235,7 @@ class Walker:
         return event
 
     def _make_event(self, slot: int, steps: int, violation: Violation) -> WalkEvent:
-        return WalkEvent(int(self.walks[slot * WalkCell.CELLS + WalkCell.NUMBER]), steps, violation)
+        return WalkEvent(int(self.walks[slot * WalkField.CELLS + WalkField.NUMBER]), steps, violation)
 
 
 class WalkerPool:

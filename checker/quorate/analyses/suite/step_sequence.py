@@ -41,7 +41,7 @@ class SequenceResult:
 
     @property
     def is_forbidden(self) -> bool:
-        """True if exactly the last step is impossible. If an earlier step is blocked, the last was never tried."""
+        """True if all steps but the last are possible and the last is not. An earlier blocked step does not count."""
         return self.trace is None and self.stopped is None and self.steps + 1 == self.length
 
 
@@ -87,7 +87,7 @@ def follow_sequence(
 def _blocked_attempt(
     model: Model, scenario: ScenarioRestriction, witnesses: Sequence[Trace], step: str
 ) -> Attempt | None:
-    """Return a disabled attempt that matches `step` in the state after the last possible step, or None."""
+    """Return a disabled action call that matches `step` in the state where the sequence got stuck, or None."""
     state = next(iter_initial_states(model), None)
     if witnesses:
         state = model.state_from_data(scenario.strip_trace(witnesses[-1]).steps[-1].state)

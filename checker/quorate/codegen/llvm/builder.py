@@ -15,7 +15,7 @@ from quorate.codegen.llvm.module import (
     LoopHint,
     Module,
     Value,
-    boolean,
+    bool_constant,
     i32,
     i64,
 )
@@ -150,7 +150,7 @@ class LLVMBuilder:
         """Emit the `with` body so that it runs only if the i1 `condition` is true."""
         then, end = self.append_basic_block("then"), self.append_basic_block("endif")
         self.cbranch(condition, then, end, likely=likely)
-        with self._arm(then, end):
+        with self._branch_arm(then, end):
             yield
         self.position_at_end(end)
 
@@ -161,11 +161,11 @@ class LLVMBuilder:
         """Emit a two-way branch: `with b.if_else(condition) as (then, otherwise):`, then one `with` per arm."""
         then, otherwise, end = (self.append_basic_block(name) for name in ("then", "else", "endif"))
         self.cbranch(condition, then, otherwise, likely=likely)
-        yield self._arm(then, end), self._arm(otherwise, end)
+        yield self._branch_arm(then, end), self._branch_arm(otherwise, end)
         self.position_at_end(end)
 
     @contextmanager
-    def _arm(self, block: BasicBlock, end: BasicBlock) -> Iterator[None]:
+    def _branch_arm(self, block: BasicBlock, end: BasicBlock) -> Iterator[None]:
         self.position_at_end(block)
         yield
         self.fall_through(end)
@@ -273,7 +273,7 @@ class LLVMBuilder:
         return self.lshr(value, i64(divisor.bit_length() - 1)), self.and_(value, i64(divisor - 1))
 
     def not_(self, value: Value) -> Value:
-        return self.xor(value, boolean(True) if value.type == I1 else Value(value.type, "-1"))
+        return self.xor(value, bool_constant(True) if value.type == I1 else Value(value.type, "-1"))
 
     def icmp_signed(self, symbol: str, left: Value, right: Value) -> Value:
         """Emit a signed comparison. `symbol` is a Python operator such as `"<="`."""
@@ -342,12 +342,12 @@ class LLVMBuilder:
     def trailing_zeros(self, value: Value) -> Value:
         """Emit the index of the lowest set bit of a 64-bit `value`, which must be nonzero."""
         self.module.declare("llvm.cttz.i64", I64, "i64, i1")
-        return self._call("llvm.cttz.i64", I64, [value, boolean(True)])
+        return self._call("llvm.cttz.i64", I64, [value, bool_constant(True)])
 
     def leading_zeros(self, value: Value) -> Value:
         """Emit the number of zero bits above the highest set bit of a 64-bit `value`, which must be nonzero."""
         self.module.declare("llvm.ctlz.i64", I64, "i64, i1")
-        return self._call("llvm.ctlz.i64", I64, [value, boolean(True)])
+        return self._call("llvm.ctlz.i64", I64, [value, bool_constant(True)])
 
 
 def begin_function(module: Module, name: str, result: str, **parameters: str) -> tuple[LLVMBuilder, list[Value]]:

@@ -35,7 +35,7 @@ def i32(value: int) -> Value:
     return Value(I32, str(value & 0xFFFF_FFFF))
 
 
-def boolean(value: bool) -> Value:
+def bool_constant(value: bool) -> Value:
     return Value(I1, "true" if value else "false")
 
 

@@ -16,7 +16,7 @@ from quorate.codegen.packing.layout import (
     TypeTooWide,
     cell_layout,
     field_offset,
-    header,
+    header_bits,
     is_narrow,
     occupied_bits,
     payload_offset,
@@ -70,11 +70,11 @@ class MemoryEmitter:
         return ref
 
     def spill(self, kind: Type, value: Value) -> PackedRef:
-        """Return a reference to a value in register form, storing it on the stack if it is narrow."""
+        """Return a memory reference to a value, first storing the value on the stack if it is held in a register."""
         if not is_narrow(kind):
             return PackedRef(kind, value)
         ref = self.allocate(kind)
-        self.b.store(self.to_code(kind, value), ref.address)
+        self.b.store(self.to_packed(kind, value), ref.address)
         return ref
 
     def load(self, ref: PackedRef) -> Value:
@@ -93,7 +93,7 @@ class MemoryEmitter:
             for word, bits in ref.word_widths:
                 self.store_bits(self.b.gep(ref.address, word), 0, bits, self.b.load_at(value, word))
             return
-        self.store_bits(ref.address, ref.shift, width(ref.type), self.to_code(ref.type, value))
+        self.store_bits(ref.address, ref.shift, width(ref.type), self.to_packed(ref.type, value))
 
     def clear(self, ref: PackedRef) -> None:
         """Zero all bits of the value at `ref`."""
@@ -136,13 +136,13 @@ class MemoryEmitter:
 
     # -- components
 
-    def field(self, ref: PackedRef, name: str) -> PackedRef:
+    def field_ref(self, ref: PackedRef, name: str) -> PackedRef:
         record = ref.type
         assert isinstance(record, RecordType)
         return self.offset_ref(ref, record.fields[name], *divmod(field_offset(record, name), WORD))
 
-    def cell(self, ref: PackedRef, index: Value) -> PackedRef:
-        """Return a reference to a cell of a collection. `index` is the key's rank for a map, else the position."""
+    def cell_ref(self, ref: PackedRef, index: Value) -> PackedRef:
+        """Return a reference to a collection's entry. `index` is its position, or its key's rank in a map."""
         cells = cell_layout(ref.type)
         return self.offset_ref(ref, cells.kind, *cells.emit_offset(self.b, index))
 
@@ -154,13 +154,13 @@ class MemoryEmitter:
 
     def _length_field(self, ref: PackedRef) -> tuple[Value, Value | int, int]:
         assert isinstance(ref.type, SeqType)
-        shift, bits = header(ref.type)
+        shift, bits = header_bits(ref.type)
         return ref.address, self.add_offsets(ref.shift, shift), bits
 
     # -- conversion between register form and packed code
 
-    def to_code(self, kind: Type, value: Value) -> Value:
-        """Convert a narrow value from register form to its packed code."""
+    def to_packed(self, kind: Type, value: Value) -> Value:
+        """Convert a value of at most 64 bits from its register representation to its packed encoding."""
         match kind:
             case BoolType():
                 return self.b.zext(value, I64)
@@ -169,7 +169,7 @@ class MemoryEmitter:
         return value
 
     def from_code(self, kind: Type, code: Value) -> Value:
-        """Convert the packed code of a narrow value to register form."""
+        """Convert a value of at most 64 bits from its packed encoding to its register representation."""
         match kind:
             case BoolType():
                 return self.b.icmp_unsigned("!=", code, i64(0))
@@ -185,7 +185,7 @@ class MemoryEmitter:
 
     def wrap_some(self, kind: OptionType, value: Value) -> Value:
         if is_narrow(kind):
-            return self.b.add(self.to_code(kind.of, value), i64(1))
+            return self.b.add(self.to_packed(kind.of, value), i64(1))
         ref = self.allocate(kind)
         self.b.store(i64(1), ref.address)
         self.store(self.payload_ref(kind, kind.of, ref.address), value)
@@ -210,7 +210,7 @@ class MemoryEmitter:
             # Unreachable: the value comes from a loop over an empty collection literal.
             return i64(0)
         if kind.is_scalar:
-            return self.to_code(kind, value)
+            return self.to_packed(kind, value)
         if not is_narrow(kind):
             raise TypeTooWide(f"{kind.describe()} is too wide to be a map key or a set element")
         if kind.has_bits:
@@ -225,7 +225,7 @@ class MemoryEmitter:
                 return b.select(self.is_some(kind, value), rank, i64(0))
             case UnionType():
                 # The payload occupies the same bits for every message type.
-                tag, code, rank = self.tag(kind, value), self.payload(kind, 0, value), i64(0)
+                tag, code, rank = self.tag(kind, value), self.extract_message(kind, 0, value), i64(0)
                 for position, option in enumerate(kind.options):
                     candidate = b.add(self.rank(option, code), i64(kind.offsets[option.name]))
                     rank = b.select(b.icmp_unsigned("==", tag, i64(position)), candidate, rank)
@@ -233,7 +233,7 @@ class MemoryEmitter:
             case RecordType():
                 rank = i64(0)
                 for name, field in kind.fields.items():
-                    digit = self.rank(field, self.load(self.field(ref, name)))
+                    digit = self.rank(field, self.load(self.field_ref(ref, name)))
                     rank = b.add(b.mul(rank, i64(field.cardinality)), digit)
                 return rank
             case MapType():
@@ -253,7 +253,7 @@ class MemoryEmitter:
             return i64(0)
         rank = self.b.variable(I64, i64(0))
         with self.b.for_range(i64(0), count) as index:
-            digit = self.rank(element, self.load(self.cell(ref, index)))
+            digit = self.rank(element, self.load(self.cell_ref(ref, index)))
             rank.set(self.b.add(self.b.mul(rank.get(), i64(element.cardinality)), digit))
         return rank.get()
 
@@ -282,7 +282,7 @@ class MemoryEmitter:
                 for name, field in reversed(kind.fields.items()):
                     size = i64(field.cardinality)
                     digit, rank = b.urem(rank, size), b.udiv(rank, size)
-                    self.store(self.field(ref, name), self.unrank(field, digit))
+                    self.store(self.field_ref(ref, name), self.unrank(field, digit))
                 return self.load(ref)
             case MapType():
                 ref = self.allocate_zeroed(kind)
@@ -309,7 +309,7 @@ class MemoryEmitter:
             digit = b.urem(remaining.get(), size)
             remaining.set(b.udiv(remaining.get(), size))
             backwards = b.sub(b.sub(count, i64(1)), index)
-            self.store(self.cell(ref, backwards), self.unrank(element, digit))
+            self.store(self.cell_ref(ref, backwards), self.unrank(element, digit))
 
     # -- unions of message types
 
@@ -317,7 +317,7 @@ class MemoryEmitter:
         """Convert a message to a tagged value of the union type `kind`."""
         tag = kind.variant_index(message.name)
         if is_narrow(kind):
-            return self.b.or_(value, i64(tag << header(kind)[0])) if tag else value
+            return self.b.or_(value, i64(tag << header_bits(kind)[0])) if tag else value
         ref = self.allocate_zeroed(kind)
         self.b.store(i64(tag), ref.address)
         self.store(self.payload_ref(kind, message, ref.address), value)
@@ -327,14 +327,14 @@ class MemoryEmitter:
         """Emit the tag of a union value: the index of its message type."""
         if not is_narrow(kind):
             return self.b.load(value)
-        first, bits = header(kind)
+        first, bits = header_bits(kind)
         return self.b.lshr(value, i64(first)) if bits else i64(0)
 
     def has_tag(self, kind: UnionType, option: int, value: Value) -> Value:
         return self.b.icmp_unsigned("==", self.tag(kind, value), i64(option))
 
-    def payload(self, kind: UnionType, option: int, value: Value) -> Value:
+    def extract_message(self, kind: UnionType, option: int, value: Value) -> Value:
         """Extract the message from a union value whose tag is `option`."""
         if is_narrow(kind):
-            return self.b.and_(value, i64((1 << header(kind)[0]) - 1))
+            return self.b.and_(value, i64((1 << header_bits(kind)[0]) - 1))
         return self.load(self.payload_ref(kind, kind.options[option], value))

@@ -11,11 +11,11 @@ from quorate.codegen.packing.layout import (
     StateLayout,
     cell_layout,
     field_offset,
-    header,
+    header_bits,
     is_narrow,
     occupied_bits,
     payload_offset,
-    slot_kind,
+    slot_type,
 )
 from quorate.language.processes.declarations import DONE, ProcessLabel
 from quorate.language.state import State
@@ -48,13 +48,15 @@ def encode(kind: Type, value: Any) -> int:
             return _join_bits((field_offset(kind, name), encode(field, item)) for (name, field), item in fields)
         case UnionType():
             tag = kind.variant_index(value._type.name)
-            return tag << header(kind)[0] | encode(kind.options[tag], value) << payload_offset(kind)
+            return tag << header_bits(kind)[0] | encode(kind.options[tag], value) << payload_offset(kind)
         case MapType():
             return _encode_cells(kind, (encode(kind.value_type, item) for item in value._items))
         case SeqType():
-            return len(value) << header(kind)[0] | _encode_cells(kind, (encode(kind.element, item) for item in value))
+            return len(value) << header_bits(kind)[0] | _encode_cells(
+                kind, (encode(kind.element, item) for item in value)
+            )
         case SetType() | BagType() if not kind.has_bits:
-            return _encode_cells(kind, (_encode_some(slot_kind(kind), item) for item in value))
+            return _encode_cells(kind, (_encode_some(slot_type(kind), item) for item in value))
     return kind.rank(value)
 
 
@@ -91,14 +93,14 @@ def decode(kind: Type, packed: int) -> Any:
         case SeqType():
             return SeqValue(kind, _decode_cells(kind, packed, _decode_header(kind, packed)))
         case SetType() | BagType() if not kind.has_bits:
-            codes = (_extract_bits(slot_kind(kind), packed, cell_layout(kind).offset(i)) for i in range(kind.slots))
-            items = tuple(decode(slot_kind(kind), code) for code in codes if code)
+            codes = (_extract_bits(slot_type(kind), packed, cell_layout(kind).offset(i)) for i in range(kind.slots))
+            items = tuple(decode(slot_type(kind), code) for code in codes if code)
             return SetValue(kind, frozenset(items)) if isinstance(kind, SetType) else BagValue(kind, items)
     return kind.unrank(packed)
 
 
 def _decode_header(kind: SeqType | UnionType, packed: int) -> int:
-    first, bits = header(kind)
+    first, bits = header_bits(kind)
     return packed >> first & (1 << bits) - 1
 
 
@@ -126,7 +128,7 @@ class StateCodec:
         self._is_terminated = functools.lru_cache(maxsize=10_000)(self._all_processes_done)
 
     def encode(self, state: State) -> tuple[int, ...]:
-        variables = zip(self._variables, state._normalized, strict=True)
+        variables = zip(self._variables, state._ranked_values, strict=True)
         packed = _join_bits((self._layout.offsets[name], encode(kind, value)) for (name, kind), value in variables)
         return tuple(packed >> i * WORD & ((1 << WORD) - 1) for i in range(self._layout.words))
 

@@ -42,7 +42,7 @@ class TypeTooWide(LoadError):  # noqa: N818 - the name describes the problem
 
 @functools.cache
 def max_code(kind: Type) -> int:
-    """Return the largest code of a type, as if codes were not limited to 64 bits."""
+    """Return the largest integer that encodes a value of the type, even if it exceeds 64 bits."""
     match kind:
         case NothingType():
             return 0
@@ -72,7 +72,7 @@ def _max_repeated_code(kind: Type, times: int) -> int:
 
 
 def width(kind: Type) -> int:
-    """Return the number of bits in a code of type `kind`."""
+    """Return the number of bits in the packed encoding of type `kind`."""
     return max_code(kind).bit_length()
 
 
@@ -122,7 +122,7 @@ def field_offset(kind: RecordType, name: str) -> int:
 
 
 @functools.cache
-def header(kind: SeqType | UnionType) -> tuple[int, int]:
+def header_bits(kind: SeqType | UnionType) -> tuple[int, int]:
     """Return (bit offset, bit count) of a sequence's length or of a union's tag."""
     if not is_narrow(kind):
         return 0, WORD
@@ -135,13 +135,13 @@ def _payload_width(kind: UnionType) -> int:
 
 
 def payload_offset(kind: OptionType | UnionType) -> int:
-    """Return the bit offset of the payload of an option or union. A wide value starts with a tag word; a narrow option
-    has no tag, and its code is the payload's code plus one."""
+    """Return the bit offset of the payload of an option or union. A multiword value starts with a tag word. A one-word
+    option has no tag: it stores the payload plus one."""
     return 0 if is_narrow(kind) else WORD
 
 
 @functools.cache
-def slot_kind(kind: Type) -> OptionType:
+def slot_type(kind: Type) -> OptionType:
     """Return the type of one slot of a bag or bounded set: an optional element."""
     assert isinstance(kind, SetType | BagType)
     return OptionType(kind.element)
@@ -158,7 +158,7 @@ def _cell_type_and_count(kind: Type) -> tuple[Type, int]:
         case SetType(capacity=None):
             return BoolType(), kind.element.cardinality
         case SetType() | BagType():
-            return slot_kind(kind), kind.slots
+            return slot_type(kind), kind.slots
     raise TypeTooWide(f"{kind.describe()} cannot be stored in a packed state")
 
 
@@ -178,19 +178,19 @@ class CellLayout:
     msb_first: bool = False
 
     @property
-    def per_word(self) -> int:
+    def cells_per_word(self) -> int:
         return max(1, WORD // self.bits) if self.bits else self.count or 1
 
     @property
     def end(self) -> int:
         """The index one past the last word that holds a cell."""
-        return self.first + (self.count * self.words if self.words else -(-self.count // self.per_word))
+        return self.first + (self.count * self.words if self.words else -(-self.count // self.cells_per_word))
 
     def offset(self, index: int) -> int:
         """Return the bit offset of cell `index`."""
         if self.words:
             return (self.first + index * self.words) * WORD
-        word, position = divmod(index, self.per_word)
+        word, position = divmod(index, self.cells_per_word)
         return (self.first + word) * WORD + (self.count - 1 - position if self.msb_first else position) * self.bits
 
     def emit_offset(self, b: LLVMBuilder, index: Value) -> tuple[Value | int, Value | int]:
@@ -199,7 +199,7 @@ class CellLayout:
             return b.add(b.mul(index, i64(self.words)), i64(self.first)), 0
         if self.end == self.first + 1:
             return self.first, self.emit_shift(b, index)
-        word, position = b.udivmod(index, self.per_word)
+        word, position = b.udivmod(index, self.cells_per_word)
         return b.add(word, i64(self.first)) if self.first else word, self.emit_shift(b, position)
 
     def emit_shift(self, b: LLVMBuilder, position: Value) -> Value:

@@ -11,9 +11,9 @@ from contextlib import contextmanager
 from functools import reduce
 
 from quorate.codegen.llvm.builder import MutableLocal, begin_function
-from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, boolean, i64
+from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, bool_constant, i64
 from quorate.codegen.packing.access import MemoryEmitter, PackedRef
-from quorate.codegen.packing.layout import TypeTooWide, cell_layout, is_narrow, slot_kind, word_count
+from quorate.codegen.packing.layout import TypeTooWide, cell_layout, is_narrow, slot_type, word_count
 from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
@@ -22,12 +22,12 @@ FEW_SLOTS = 6
 
 
 def has_few_slots(kind: Type) -> bool:
-    """Return True for a bag or bounded set whose slots are narrow and few enough for branchless code."""
+    """Return True for a bag or bounded set whose slots each fit in a word and are few enough for branchless code."""
     return (
         isinstance(kind, SetType | BagType)
         and not kind.has_bits
         and kind.slots <= FEW_SLOTS
-        and is_narrow(slot_kind(kind))
+        and is_narrow(slot_type(kind))
     )
 
 
@@ -38,7 +38,7 @@ class SortedSlotEmitter(MemoryEmitter):
         b = self.b
         if is_narrow(kind):
             return b.icmp_unsigned("==", left, right)
-        same = boolean(True)
+        same = bool_constant(True)
         for word in range(word_count(kind)):
             same = b.and_(same, b.icmp_unsigned("==", b.load_at(left, word), b.load_at(right, word)))
         return same
@@ -47,8 +47,8 @@ class SortedSlotEmitter(MemoryEmitter):
         """Emit a test that `left` precedes `right` in the order of their type."""
         if is_narrow(kind):
             # Codes are ordered like their values.
-            return self.b.icmp_unsigned("<", self.to_code(kind, left), self.to_code(kind, right))
-        is_less = self.b.variable(I1, boolean(False))
+            return self.b.icmp_unsigned("<", self.to_packed(kind, left), self.to_packed(kind, right))
+        is_less = self.b.variable(I1, bool_constant(False))
         with self.b.region("compared") as done:
             self._compare(kind, left, right, is_less, done)
         return is_less.get()
@@ -57,7 +57,7 @@ class SortedSlotEmitter(MemoryEmitter):
         """Emit a lexicographic comparison that sets `is_less` and branches to `done` at the first difference."""
         b = self.b
         if is_narrow(kind):
-            return self._compare_words(self.to_code(kind, left), self.to_code(kind, right), is_less, done)
+            return self._compare_words(self.to_packed(kind, left), self.to_packed(kind, right), is_less, done)
         left_ref, right_ref = PackedRef(kind, left), PackedRef(kind, right)
         match kind:
             case OptionType():
@@ -68,11 +68,11 @@ class SortedSlotEmitter(MemoryEmitter):
                 self._compare_words(b.load(left), b.load(right), is_less, done)
                 for position, option in enumerate(kind.options):
                     with b.if_(self.has_tag(kind, position, left)):
-                        pair = self.payload(kind, position, left), self.payload(kind, position, right)
+                        pair = self.extract_message(kind, position, left), self.extract_message(kind, position, right)
                         self._compare(option, *pair, is_less, done)
             case RecordType():
                 for name, field in kind.fields.items():
-                    pair = self.load(self.field(left_ref, name)), self.load(self.field(right_ref, name))
+                    pair = self.load(self.field_ref(left_ref, name)), self.load(self.field_ref(right_ref, name))
                     self._compare(field, *pair, is_less, done)
             case SetType(capacity=None):
                 # The greatest element in which the sets differ decides the order.
@@ -97,7 +97,7 @@ class SortedSlotEmitter(MemoryEmitter):
         self, left: PackedRef, right: PackedRef, count: Value, is_less: MutableLocal, done: BasicBlock
     ) -> None:
         with self.b.for_range(i64(0), count) as index:
-            pair = self.load(self.cell(left, index)), self.load(self.cell(right, index))
+            pair = self.load(self.cell_ref(left, index)), self.load(self.cell_ref(right, index))
             self._compare(cell_layout(left.type).kind, *pair, is_less, done)
 
     # -- slots
@@ -108,13 +108,13 @@ class SortedSlotEmitter(MemoryEmitter):
         kind = ref.type
         assert isinstance(kind, SetType | BagType)
         with self.b.region("slots") as done, self.b.for_range(0, kind.slots) as index:
-            entry = self.load(self.cell(ref, index))
-            self.b.branch_if(self.b.not_(self.is_some(slot_kind(kind), entry)), done)
+            entry = self.load(self.cell_ref(ref, index))
+            self.b.branch_if(self.b.not_(self.is_some(slot_type(kind), entry)), done)
             yield index, entry
 
     def load_slots(self, ref: PackedRef) -> list[Value]:
         """Load the codes in all slots of a small collection. An empty slot has code 0."""
-        return [self.load(self.cell(ref, i64(index))) for index in range(cell_layout(ref.type).count)]
+        return [self.load(self.cell_ref(ref, i64(index))) for index in range(cell_layout(ref.type).count)]
 
     def insert(self, ref: PackedRef, item: Value) -> Value:
         """Insert `item`, unless a set already contains it; return an i1 that is true if the collection overflowed."""
@@ -129,7 +129,7 @@ class SortedSlotEmitter(MemoryEmitter):
     ) -> Value:
         """Call the helper function `name` for this collection type on `ref` and `item`, emitting it on first use."""
         kind, module = ref.type, self.b.module
-        entry_type = slot_kind(kind)
+        entry_type = slot_type(kind)
         label = f"{name}.{digest(repr(kind))[:16]}"
         if label not in module.functions:
             llvm_type = I64 if is_narrow(entry_type) else POINTER
@@ -146,50 +146,50 @@ class SortedSlotEmitter(MemoryEmitter):
         kind, b = ref.type, self.b
         assert isinstance(kind, SetType | BagType)
         if not kind.slots:
-            b.ret(boolean(True))
+            b.ret(bool_constant(True))
             return
         if has_few_slots(kind):
             self._emit_branchless_insert(ref, entry)
             return
-        entry_type, last = slot_kind(kind), i64(kind.slots - 1)
+        entry_type, last = slot_type(kind), i64(kind.slots - 1)
         position = b.variable(I64, last)
         with b.region("place") as search_end, b.for_range(0, kind.slots) as index:
-            current = self.load(self.cell(ref, index))
+            current = self.load(self.cell_ref(ref, index))
             if isinstance(kind, SetType):
                 with b.if_(self.equal(entry_type, current, entry)):
-                    b.ret(boolean(False))
+                    b.ret(bool_constant(False))
             position.set(index)
             b.branch_if(b.not_(self.is_some(entry_type, current)), search_end)
             b.branch_if(self.less_than(entry_type, entry, current), search_end)
-        with b.if_(self.is_some(entry_type, self.load(self.cell(ref, last)))):
-            b.ret(boolean(True))
+        with b.if_(self.is_some(entry_type, self.load(self.cell_ref(ref, last)))):
+            b.ret(bool_constant(True))
         with b.for_range(position.get(), last) as moved:
             # Shift the later elements up by one slot, starting with the last.
             above = b.sub(b.add(last, position.get()), moved)
-            self.store(self.cell(ref, above), self.load(self.cell(ref, b.sub(above, i64(1)))))
-        self.store(self.cell(ref, position.get()), entry)
-        b.ret(boolean(False))
+            self.store(self.cell_ref(ref, above), self.load(self.cell_ref(ref, b.sub(above, i64(1)))))
+        self.store(self.cell_ref(ref, position.get()), entry)
+        b.ret(bool_constant(False))
 
     def _emit_branchless_insert(self, ref: PackedRef, entry: Value) -> None:
         b, codes = self.b, self.load_slots(ref)
         if isinstance(ref.type, SetType):
             with b.if_(reduce(b.or_, (b.icmp_unsigned("==", code, entry) for code in codes))):
-                b.ret(boolean(False))
+                b.ret(bool_constant(False))
         with b.if_(b.icmp_unsigned("!=", codes[-1], i64(0)), likely=False):
-            b.ret(boolean(True))
+            b.ret(bool_constant(True))
         for index, code in enumerate(codes):
             # Subtracting 1 makes an empty slot sort last. Each slot keeps the smaller code and passes on the larger.
             stays = b.icmp_unsigned("<", b.sub(code, i64(1)), b.sub(entry, i64(1)))
-            self.store(self.cell(ref, i64(index)), b.select(stays, code, entry))
+            self.store(self.cell_ref(ref, i64(index)), b.select(stays, code, entry))
             entry = b.select(stays, entry, code)
-        b.ret(boolean(False))
+        b.ret(bool_constant(False))
 
     def _emit_branchless_remove(self, ref: PackedRef, entry: Value) -> None:
-        b, codes, is_shifted = self.b, self.load_slots(ref), boolean(False)
+        b, codes, is_shifted = self.b, self.load_slots(ref), bool_constant(False)
         for index, (code, following) in enumerate(zip(codes, [*codes[1:], i64(0)], strict=False)):
             is_shifted = b.or_(is_shifted, b.icmp_unsigned("==", code, entry))
-            self.store(self.cell(ref, i64(index)), b.select(is_shifted, following, code))
-        b.ret(boolean(False))
+            self.store(self.cell_ref(ref, i64(index)), b.select(is_shifted, following, code))
+        b.ret(bool_constant(False))
 
     def _emit_remove(self, ref: PackedRef, entry: Value) -> None:
         kind, b = ref.type, self.b
@@ -197,10 +197,13 @@ class SortedSlotEmitter(MemoryEmitter):
         if has_few_slots(kind):
             self._emit_branchless_remove(ref, entry)
             return
-        option, last = slot_kind(kind), i64(kind.slots - 1)
-        with b.for_range(0, kind.slots) as index, b.if_(self.equal(option, self.load(self.cell(ref, index)), entry)):
+        option, last = slot_type(kind), i64(kind.slots - 1)
+        with (
+            b.for_range(0, kind.slots) as index,
+            b.if_(self.equal(option, self.load(self.cell_ref(ref, index)), entry)),
+        ):
             with b.for_range(index, last) as later:
-                self.store(self.cell(ref, later), self.load(self.cell(ref, b.add(later, i64(1)))))
-            self.clear(self.cell(ref, last))
-            b.ret(boolean(False))
-        b.ret(boolean(False))
+                self.store(self.cell_ref(ref, later), self.load(self.cell_ref(ref, b.add(later, i64(1)))))
+            self.clear(self.cell_ref(ref, last))
+            b.ret(bool_constant(False))
+        b.ret(bool_constant(False))

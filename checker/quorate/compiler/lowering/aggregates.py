@@ -10,7 +10,7 @@ from quorate.compiler.lowering import type_error_hints
 from quorate.compiler.lowering.coercion import BOOL, int_range, is_int_enum, join, non_optional
 from quorate.compiler.lowering.comprehensions import ComprehensionLowerer
 from quorate.compiler.lowering.conversion import ZERO
-from quorate.compiler.lowering.scope import Static
+from quorate.compiler.lowering.scope import StaticValue
 from quorate.language.types import BoolType, IntType, MapType, NodeType, Type, VersionType
 
 AstNode = TypeVar("AstNode", bound=ast.AST)
@@ -30,7 +30,7 @@ class AggregateLowerer(ComprehensionLowerer):
         with self.nested_scope():
             if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp):
                 if isinstance(source, ast.SetComp) and kind == "sum":
-                    values = self.collect_into(set, source, None)
+                    values = self.lower_comprehension_as(set, source, None)
                     loop, element = self.loop_over_value(values, source)
                     loops: tuple[ir.Loop, ...] = (loop,)
                 else:
@@ -42,7 +42,7 @@ class AggregateLowerer(ComprehensionLowerer):
         is_boolean = isinstance(element.type, BoolType)
         if is_boolean:
             element = self.apply_op("int", (element,), node)
-        element = self.unwrap_if(element, IntType, node)
+        element = self.unwrap_optional_of(element, IntType, node)
         if isinstance(element.type, VersionType) and kind == "sum":
             message = f"{element.type.describe()} is an order-only Version, so it does not support sum"
             raise self.error("Q305", message, node, "declare an Int(lo, hi) for arithmetic")
@@ -53,7 +53,7 @@ class AggregateLowerer(ComprehensionLowerer):
             return self.min_max_by_key(kind, source, _ordinal_key(source, element.type), default, node)
         if not isinstance(element.type, IntType):
             location = source.elt if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp) else source
-            hint = type_error_hints.for_arithmetic(element.type)
+            hint = type_error_hints.hint_for_arithmetic(element.type)
             if self.is_state_map(source):
                 hint = "iterating over a map yields its keys: write .values()"
             raise self.error("Q305", f"{kind} needs integers, got {self.describe(element)}", location, hint)
@@ -107,8 +107,8 @@ class AggregateLowerer(ComprehensionLowerer):
             source = _locate(source, ast.ListComp(source.elt, source.generators))
         with self.nested_scope():
             lowered = self.lower(source)
-            if isinstance(lowered, Static):
-                return self._select_best(kind, source, _split_key(key), node)
+            if isinstance(lowered, StaticValue):
+                return self._select_extremum(kind, source, _split_key(key), node)
             iterable = self.unwrap(self.as_value(lowered, source), source)
             return self.eval_once(iterable, lambda items: self._best_or_default(kind, items, key, default, node))
 
@@ -117,7 +117,7 @@ class AggregateLowerer(ComprehensionLowerer):
     ) -> ir.Expr:
         self.scope.names[CANDIDATES_NAME] = items
         candidates = _locate(node, ast.Name(CANDIDATES_NAME, ast.Load()))
-        best = self._select_best(kind, candidates, _split_key(key), node)
+        best = self._select_extremum(kind, candidates, _split_key(key), node)
         if default is None:
             return best
         fallback = self.lower_value(default, best.type)
@@ -125,8 +125,8 @@ class AggregateLowerer(ComprehensionLowerer):
         is_empty = ir.Operate(BOOL, "eq", (self.length_of(items), ZERO))
         return ir.Choose(common, is_empty, self.convert(fallback, common, node), self.convert(best, common, node))
 
-    def _select_best(self, kind: str, items: ast.expr, keys: list[tuple[str, ast.expr]], node: ast.AST) -> ir.Expr:
-        """Select the first element with the best keys. Each key breaks the ties left by the previous keys."""
+    def _select_extremum(self, kind: str, items: ast.expr, keys: list[tuple[str, ast.expr]], node: ast.AST) -> ir.Expr:
+        """Select the first element whose sort keys are lexicographically smallest (`min`) or largest (`max`)."""
         if not keys:
             return self.lower_value(_locate(node, ast.Subscript(items, _locate(node, ast.Constant(0)), ast.Load())))
         (name, key), *rest = keys
@@ -142,7 +142,7 @@ class AggregateLowerer(ComprehensionLowerer):
 
         def break_ties(remaining: ir.Expr) -> ir.Expr:
             self.scope.names[CANDIDATES_NAME] = remaining
-            return self._select_best(kind, _locate(node, ast.Name(CANDIDATES_NAME, ast.Load())), rest, node)
+            return self._select_extremum(kind, _locate(node, ast.Name(CANDIDATES_NAME, ast.Load())), rest, node)
 
         return self.eval_once(best, keep_ties)
 

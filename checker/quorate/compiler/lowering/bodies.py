@@ -12,11 +12,11 @@ from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.ir_walk import nesting_depth
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type
 from quorate.compiler.lowering.constant_tables import table_literal
-from quorate.compiler.lowering.scope import MAX_PASSES, Scope, Self, Static
+from quorate.compiler.lowering.scope import MAX_PASSES, ModelRef, Scope, StaticValue
 from quorate.compiler.lowering.statements import StatementLowerer
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.actions import Action
-from quorate.language.collection_arguments import StateDomain, TableDomain
+from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.model import Model
 from quorate.language.types import (
     BagType,
@@ -38,7 +38,7 @@ class BodyLowerer(StatementLowerer):
     """Lowerer for one action or property, which repeats its passes until the types of the locals converge."""
 
     def lower_to_fixpoint(self, code: Callable[..., Any], build: Callable[[], Any]) -> Any:
-        """Call `build` in the scope of `code` until the local types converge, and commit the final pass."""
+        """Repeat the lowering pass `build` on the function `code` until its locals' types converge; keep the last."""
         function = self.shared.sources.function(code)
         result = None
         while True:
@@ -87,7 +87,7 @@ class BodyLowerer(StatementLowerer):
                 raise error
             # Continue, so that errors in the body are reported too.
             self.record_error(error)
-        scope.names[parameters[0]] = Self(0)
+        scope.names[parameters[0]] = ModelRef(0)
         choices: list[ir.Choice] = []
         prelude: list[ir.Assign] = []
         remaining = parameters[1:]
@@ -105,21 +105,21 @@ class BodyLowerer(StatementLowerer):
             collection = action.contents.get(name)
             domain: ir.Domain = ir.AllOf(kind)
             if isinstance(collection, StateDomain):
-                domain = self.contents_domain(collection, choices)
+                domain = self.state_collection_domain(collection, choices)
             elif collection is not None:
-                domain = self.constants_domain(collection, kind)
+                domain = self.constant_table_domain(collection, kind)
             scope.names[name] = ir.Local(kind, slot)
             choices.append(ir.Choice(name, slot, domain))
         body: tuple[ir.Statement, ...] = (*prelude, *self.version_guards(choices), self.lower_function_body(function))
         return ir.ActionIR(action.name, tuple(choices), network, body, self.local_types())
 
-    def constants_domain(self, table: TableDomain, kind: Type) -> ir.Domain:
+    def constant_table_domain(self, table: ConstantsDomain, kind: Type) -> ir.Domain:
         """Return the domain of the distinct values in a module-level constant table."""
         literal = table_literal(frozenset(table.constants), self.scope.function.tree)
         assert literal is not None
         return ir.Elements(kind, self.lower_as(literal, infer_set_type(kind, len(table.constants), None)))
 
-    def contents_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
+    def state_collection_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
         """Return the domain of the distinct elements of a collection in the state."""
         arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
         value: ir.Expr = ir.Variable(self.model.variables[contents.name], self.shared.variables.index(contents.name))
@@ -170,9 +170,9 @@ class BodyLowerer(StatementLowerer):
                     hint = f"declare the argument's type, where T is a type of the model: {example}"
             raise self.error("Q604", f"{name} must take {expected}", None, hint)
         for position, parameter in enumerate(parameters):
-            scope.names[parameter] = Self(arity - 1 - position)
+            scope.names[parameter] = ModelRef(arity - 1 - position)
         for parameter, value in zip(function.parameters[len(parameters) :], defaults, strict=True):
-            scope.names[parameter] = self.as_value(Static(value), None)
+            scope.names[parameter] = self.as_value(StaticValue(value), None)
         body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
         if len(body) == 1 and isinstance(body[0], ast.Return) and body[0].value is not None:
             condition = self.lower_condition(body[0].value)
@@ -197,8 +197,8 @@ class BodyLowerer(StatementLowerer):
         return ir.PropertyIR(name, kind, condition, self.local_types(), doc)
 
 
-def packed_variables(model: Model) -> tuple[tuple[str, Type], ...]:
-    """Return the name and stored type of each state variable. A network is stored as its contents."""
+def stored_variable_types(model: Model) -> tuple[tuple[str, Type], ...]:
+    """Return the name and stored type of each state variable. A network's is its collection of messages."""
     return tuple(
         (name, kind.contents if isinstance(kind, NetworkType) else kind) for name, kind in model.variables.items()
     )

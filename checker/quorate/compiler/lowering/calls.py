@@ -25,7 +25,7 @@ from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import VIEW_METHODS
 from quorate.compiler.lowering.names import Lowered
 from quorate.compiler.lowering.python_containers import tag_native
-from quorate.compiler.lowering.scope import Method, Self, Static
+from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import require, within
 from quorate.language.declaration_hints import field_names
@@ -67,27 +67,27 @@ class CallLowerer(AggregateLowerer):
                 return result
             if node.func.attr == "enabled" and not hasattr(type(self.model), "enabled"):
                 owner = self.lower(node.func.value)
-                if isinstance(owner, Self):
+                if isinstance(owner, ModelRef):
                     return self.lower_enabled(node, owner)
         function = self.resolve_callee(node)
         match function:
             case Method():
-                return self.call_helper(function, node)
-            case Static(RecordType() as record):
+                return self.lower_helper_call(function, node)
+            case StaticValue(RecordType() as record):
                 return self.construct_record(record, node)
-            case Static(value) if value in (require, within):
+            case StaticValue(value) if value in (require, within):
                 raise self.error(
                     "Q505", f"{value.__name__} cannot be used in an expression", node, "put it on its own line"
                 )
-            case Static(types.FunctionType() as helper) if not builtin_hints.is_stdlib_function(helper):
-                return self.call_helper(Method(helper, None), node)
-            case Static(Property() as prop):
-                return self.call_helper(Method(prop.predicate, None), node)
-            case Static(value):
+            case StaticValue(types.FunctionType() as helper) if not builtin_hints.is_stdlib_function(helper):
+                return self.lower_helper_call(Method(helper, None), node)
+            case StaticValue(Property() as prop):
+                return self.lower_helper_call(Method(prop.predicate, None), node)
+            case StaticValue(value):
                 return self.lower_builtin(value, node, expected)
         raise self.error("Q211", "this value is not callable", node.func)
 
-    def lower_enabled(self, node: ast.Call, owner: Self) -> ir.Expr:
+    def lower_enabled(self, node: ast.Call, owner: ModelRef) -> ir.Expr:
         """Lower `self.enabled(step, ...)` to a call of the guard function derived from the step's method."""
         hint = "pass an action and its arguments: self.enabled(self.enter, i)"
         if not node.args:
@@ -104,7 +104,7 @@ class CallLowerer(AggregateLowerer):
                 # Called only to report an argument of the wrong type.
                 self.lower_as(argument, kinds[name])
         try:
-            return self.call_helper(Method(derive_guard(self.model, step.function), owner), step_call)
+            return self.lower_helper_call(Method(derive_guard(self.model, step.function), owner), step_call)
         except EnabledError as error:
             raise self.error("Q616", error.message, node, error.hint) from None
 
@@ -117,7 +117,7 @@ class CallLowerer(AggregateLowerer):
                 if function.attr in vars(base):
                     return self.bind_class_attribute(vars(base)[function.attr], owner)
             raise self.error("Q203", f"no base class has a method {function.attr}", function)
-        if isinstance(function, ast.Attribute) and isinstance(self.lower(function.value), Self):
+        if isinstance(function, ast.Attribute) and isinstance(self.lower(function.value), ModelRef):
             model = type(self.model)
             if not hasattr(model, function.attr):
                 methods = [name for name, value in vars(model).items() if callable(value)]
@@ -125,14 +125,14 @@ class CallLowerer(AggregateLowerer):
                 raise self.error("Q203", f"{model.__name__} has no method {function.attr}", function, hint)
         return self.lower(function)
 
-    def resolve_super(self, node: ast.expr) -> tuple[tuple[type, ...], Self]:
+    def resolve_super(self, node: ast.expr) -> tuple[tuple[type, ...], ModelRef]:
         """Return the classes that `super()` searches, and the model reference that it is bound to."""
         function, model_class = self.scope.function, type(self.model)
         # Python stores a method's defining class in the `__class__` cell.
         cls = self.closure_variables(self.scope).get("__class__")
         owner = self.scope.names.get(function.parameters[0]) if function.parameters else None
         arguments = isinstance(node, ast.Call) and node.args
-        if cls is None or arguments or not isinstance(owner, Self) or function.in_comprehension(node):
+        if cls is None or arguments or not isinstance(owner, ModelRef) or function.in_comprehension(node):
             message = "super() is supported only without arguments, in a method, and outside comprehensions"
             raise self.error("Q210", message, node, "assign the result of super().method(...) to a local first")
         if cls not in model_class.__mro__:
@@ -146,13 +146,13 @@ class CallLowerer(AggregateLowerer):
     def lower_collection_method(self, node: ast.Call, function: ast.Attribute) -> ir.Expr | None:
         """Lower a call of a read-only collection method, or return None for any other call."""
         owner = self.lower(function.value)
-        if isinstance(owner, Static) and is_dict_table(owner.value):
+        if isinstance(owner, StaticValue) and is_dict_table(owner.value):
             return self.lower_dict_method(owner.value, function, node)
-        if isinstance(owner, Static | Self | Method):
+        if isinstance(owner, StaticValue | ModelRef | Method):
             return None
         owner = self.unwrap(owner, function.value)
         kind = owner.type
-        if node.keywords and builtin_hints.for_method(kind, function.attr, "", ""):
+        if node.keywords and builtin_hints.hint_for_method(kind, function.attr, "", ""):
             raise self.unknown_method_error(function, kind, node)
         arguments = self.positional_args(node)
         is_network = self.network_type(owner) is not None
@@ -177,7 +177,7 @@ class CallLowerer(AggregateLowerer):
 
     def unknown_method_error(self, function: ast.Attribute, kind: Type, node: ast.Call) -> CompileError:
         argument = ast.unparse(node.args[0]) if node.args else "x"
-        fix = builtin_hints.for_method(kind, function.attr, ast.unparse(function.value), argument)
+        fix = builtin_hints.hint_for_method(kind, function.attr, ast.unparse(function.value), argument)
         names = [name for name, kinds in MUTATING_METHODS.items() if isinstance(kind, kinds)]
         hint = (
             fix
@@ -250,7 +250,7 @@ class CallLowerer(AggregateLowerer):
             names = self.isinstance_names(arguments[1])
             if names is None:
                 message = f"isinstance needs a Record or Message, and {ast.unparse(arguments[1])} is neither"
-                raise self.error("Q211", message, node, builtin_hints.for_function(function))
+                raise self.error("Q211", message, node, builtin_hints.hint_for_function(function))
             return self.eval_once(self.lower_value(arguments[0]), lambda value: self.is_instance(value, names, node))
         if function in (set, frozenset) and len(arguments) <= 1:
             return self.lower_set(function, node, arguments, expected)
@@ -264,7 +264,7 @@ class CallLowerer(AggregateLowerer):
             value = self.lower_value(arguments[0])
             if value.type == BOOL:
                 return self.apply_op("int", (value,), node)
-            value = self.unwrap_if(value, IntType, node)
+            value = self.unwrap_optional_of(value, IntType, node)
             if not isinstance(value.type, IntType):
                 raise self.error("Q305", f"int needs an integer or a boolean, got {self.describe(value)}", arguments[0])
             return value
@@ -281,13 +281,13 @@ class CallLowerer(AggregateLowerer):
         elif isinstance(function, enum.EnumMeta):
             hint = f"write a member, such as {name}.{next(iter(function.__members__), 'WAITING')}"
         else:
-            hint = builtin_hints.for_function(function) or "reimplement it as a method of the model"
+            hint = builtin_hints.hint_for_function(function) or "reimplement it as a method of the model"
         return self.error("Q211", f"{name} cannot be called in a model", node, hint)
 
     def lower_len(self, node: ast.expr) -> ir.Expr:
         node = self.expand_table(node)
         lowered = self.lower(node)
-        if isinstance(lowered, Static):
+        if isinstance(lowered, StaticValue):
             return self.lower_cardinality(self.domain_type(lowered, node), node)
         return self.length_of(self.unwrap(self.as_value(lowered, node), node))
 
@@ -297,7 +297,7 @@ class CallLowerer(AggregateLowerer):
             kind = expected if isinstance(expected, SeqType) else SeqType(NOTHING, 0)
             return ir.Display(tag_native(builtin, kind, NOTHING), (), self.new_site("range", node))
         if isinstance(arguments[0], ast.GeneratorExp):
-            return self.collect_into(builtin, arguments[0], expected)
+            return self.lower_comprehension_as(builtin, arguments[0], expected)
         with self.nested_scope():
             loop, element = self.loop_over(arguments[0])
         self.check_iteration_order(loop.domain, arguments[0])
@@ -314,9 +314,9 @@ class CallLowerer(AggregateLowerer):
             kind = expected if isinstance(expected, SetType) else SetType(NOTHING)
             return ir.Display(tag_native(builtin, kind, NOTHING), (), self.new_site("capacity", node))
         if isinstance(arguments[0], ast.GeneratorExp):
-            return self.collect_into(builtin, arguments[0], expected)
+            return self.lower_comprehension_as(builtin, arguments[0], expected)
         lowered = self.lower(arguments[0])
-        if isinstance(lowered, Static):
+        if isinstance(lowered, StaticValue):
             return self.universal_set(builtin, self.domain_type(lowered, node), node)
         value = self.lower_value(arguments[0])
         if isinstance(value.type, SetType):
@@ -349,7 +349,7 @@ class CallLowerer(AggregateLowerer):
                 raise self.error("Q306", f"{kind} needs booleans", source, hint)
             return ir.Fold(BOOL, kind, (loop,), element, None, self.new_site("range", node))
 
-    def call_helper(self, method: Method, node: ast.Call) -> ir.Expr:
+    def lower_helper_call(self, method: Method, node: ast.Call) -> ir.Expr:
         """Inline a helper that is called for its value. The helper may not write to the state."""
         was_pure, self.pure = self.pure, True
         try:

@@ -84,9 +84,13 @@ def _join_shapes(left: Type, right: Type) -> Type | None:
 
 def join_versions(left: Type, right: Type) -> VersionType | None:
     """Return the join of two version types, or None unless both derive from the same `Version` declaration."""
-    if not isinstance(left, VersionType) or not isinstance(right, VersionType) or left.root != right.root:
+    if (
+        not isinstance(left, VersionType)
+        or not isinstance(right, VersionType)
+        or left.base_version_type != right.base_version_type
+    ):
         return None
-    return left if left.headroom < right.headroom else right
+    return left if left.max_added_offset < right.max_added_offset else right
 
 
 def storage_join(left: Type, right: Type) -> Type | None:
@@ -138,9 +142,9 @@ def set_type_for(element: Type, capacity: int) -> SetType:
 
 
 def infer_set_type(element: Type, max_size: int, expected: Type | None) -> SetType:
-    """Return the type of a new set of up to `max_size` elements, preferring `expected` if they are sure to fit.
+    """Return the type for a new set of up to `max_size` elements: `expected`, if the elements are sure to fit in it.
 
-    `expected` is only a hint: it may just be the type of the other operand of a comparison.
+    `expected` is not binding, because it may merely be the type of the other operand of a comparison.
     """
     fits = isinstance(expected, SetType) and expected.element == element and expected.max_elements >= max_size
     return expected if isinstance(expected, SetType) and fits else set_type_for(element, max_size)

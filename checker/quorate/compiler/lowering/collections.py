@@ -25,7 +25,7 @@ from quorate.compiler.lowering.coercion import (
 from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import INFIX_OPERATORS, ExpressionLowerer, negate
 from quorate.compiler.lowering.python_containers import has_list_tuple_mismatch, inherit_tags, is_hashable, tag_native
-from quorate.compiler.lowering.scope import Static
+from quorate.compiler.lowering.scope import StaticValue
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -70,7 +70,7 @@ class CollectionLowerer(ExpressionLowerer):
         same = self.compare_static(left, right, by_identity=isinstance(op, ast.Is | ast.IsNot))
         if same is not None and isinstance(op, ast.Eq | ast.Is | ast.NotEq | ast.IsNot):
             return ir.Const(BOOL, same == isinstance(op, ast.Eq | ast.Is))
-        if isinstance(op, ast.Lt | ast.LtE | ast.Gt | ast.GtE) and (pairs := _zip_displays(left, right)):
+        if isinstance(op, ast.Lt | ast.LtE | ast.Gt | ast.GtE) and (pairs := _zip_literal_items(left, right)):
             return self.compare_tuples(pairs, op, node)
         networks = self.network_operands(left, right)
         first, second = networks or self.lower_operands(left, right, None)
@@ -100,7 +100,7 @@ class CollectionLowerer(ExpressionLowerer):
         if isinstance(first.type, SeqType) and isinstance(second.type, SeqType):
             hint = "write out both tuples with the same length, as in (a[0], a[1]) <= (b[0], b[1])"
             raise self.error("Q305", "sequences cannot be ordered", node, hint)
-        first, second = self.unwrap_if(first, NodeType, node), self.unwrap_if(second, NodeType, node)
+        first, second = self.unwrap_optional_of(first, NodeType, node), self.unwrap_optional_of(second, NodeType, node)
         if isinstance(first.type, NodeType) and first.type == second.type:
             if first.type.symmetric:
                 raise self.error(
@@ -118,7 +118,7 @@ class CollectionLowerer(ExpressionLowerer):
         if not all(isinstance(side, ast.Name | ast.Attribute | ast.Constant) for side in (left, right)):
             return None
         first, second = self.lower(left), self.lower(right)
-        if isinstance(first, Static) and isinstance(second, Static) and not self.to_constant(first.value):
+        if isinstance(first, StaticValue) and isinstance(second, StaticValue) and not self.to_constant(first.value):
             if by_identity and not isinstance(first.value, str):
                 return first.value is second.value
             return bool(first.value == second.value)
@@ -159,11 +159,11 @@ class CollectionLowerer(ExpressionLowerer):
     def lower_membership(self, item: ast.expr, container: ast.expr, node: ast.AST) -> ir.Expr:
         container = self.expand_table(container)
         if isinstance(container, ast.Tuple | ast.List | ast.Set):
-            return self.in_display(item, container, node)
+            return self.lower_in_literal(item, container, node)
         if isinstance(container, ast.Call) and desugar.is_values_call(container):
             return self.lower_quantifier("any", desugar.equality_generator(item, container))
         domain = self.lower(container)
-        if isinstance(domain, Static):
+        if isinstance(domain, StaticValue):
             kind = self.domain_type(domain, container)
             value = self.lower_value(item, kind)
             if isinstance(domain.value, enum.EnumMeta) and isinstance(value.type, OptionType):
@@ -180,9 +180,9 @@ class CollectionLowerer(ExpressionLowerer):
             raise self.error("Q304", "`in` is always true for a Map", node, f"test the value instead: {example}")
         return self.contains(collection, self.lower_value(item, self.element_type(collection.type, container)), node)
 
-    def in_display(self, item: ast.expr, display: ast.Tuple | ast.List | ast.Set, node: ast.AST) -> ir.Expr:
+    def lower_in_literal(self, item: ast.expr, display: ast.Tuple | ast.List | ast.Set, node: ast.AST) -> ir.Expr:
         """Lower `x in (a, b)`. As in Python, every element is evaluated, even after a match."""
-        if (parts := self.mixed_tuple_parts(item)) and (rows := _tuple_rows(display.elts, len(parts))):
+        if (parts := self.lower_mixed_tuple(item)) and (rows := _tuple_rows(display.elts, len(parts))):
             prelude: list[ir.Assign] = []
             values = [self.hoist(part, prelude) for part in parts]
             result = ir.Lazy(BOOL, "or", tuple(self.matches_row(values, row, node) for row in rows))
@@ -198,8 +198,8 @@ class CollectionLowerer(ExpressionLowerer):
         result = ir.Lazy(BOOL, "or", tuple(self.equals(operands[0], operand, node) for operand in operands[1:]))
         return with_prelude(prelude, result)
 
-    def mixed_tuple_parts(self, node: ast.expr) -> list[ir.Expr]:
-        """Lower the items of a tuple display whose types have no join, so that it is not a value; else return []."""
+    def lower_mixed_tuple(self, node: ast.expr) -> list[ir.Expr]:
+        """Lower each item of a tuple literal whose items have no common type. Return [] for any other expression."""
         if not isinstance(node, ast.Tuple) or any(isinstance(part, ast.Starred) for part in node.elts):
             return []
         parts = [self.lower_value(part) for part in node.elts]
@@ -209,12 +209,13 @@ class CollectionLowerer(ExpressionLowerer):
         return parts if common is None else []
 
     def matches_row(self, parts: Sequence[ir.Expr], row: Sequence[ast.expr], node: ast.AST) -> ir.Expr:
-        """Build the condition that each part equals the corresponding cell of a table row."""
+        """Build the condition that a tuple's items equal, position by position, those of a constant table's row."""
         pairs = zip(parts, row, strict=True)
         return ir.Lazy(BOOL, "and", tuple(self.equals(a, self.lower_value(b, a.type), node) for a, b in pairs))
 
     def check_set_lookup(self, value: ir.Expr, node: ast.AST) -> None:
-        """Reject a value that Python cannot look up in a set. A set is allowed, because it can equal a frozenset."""
+        """Reject an unhashable `x` in `x in some_set`. As in Python, `x` may be a set, since it can equal a
+        frozenset."""
         if not isinstance(value.type, SetType) or not is_hashable(value.type.element):
             self.check_hashable(value, "be in a set", node)
 
@@ -309,8 +310,8 @@ class CollectionLowerer(ExpressionLowerer):
                 return kind.value_type.element
         raise self.error("Q401", f"{describe_type(kind)} has no elements", node)
 
-    def domain_type(self, domain: Static, node: ast.AST) -> Type:
-        """Return the finite type that a compile-time object enumerates when it is iterated over."""
+    def domain_type(self, domain: StaticValue, node: ast.AST) -> Type:
+        """Return the finite type whose values a loop over a compile-time object, such as an enum class, visits."""
         if isinstance(domain.value, Type) and not isinstance(domain.value, NothingType):
             if version_types(domain.value):
                 message = f"{domain.value.describe()} has infinitely many values"
@@ -394,8 +395,8 @@ def _is_trivial(value: ir.Expr) -> bool:
     return False
 
 
-def _zip_displays(left: ast.expr, right: ast.expr) -> list[tuple[ast.expr, ast.expr]]:
-    """Pair up the items of two tuple or two list displays of equal length. Return [] for other operands."""
+def _zip_literal_items(left: ast.expr, right: ast.expr) -> list[tuple[ast.expr, ast.expr]]:
+    """Pair up the items of two tuple or two list literals of equal length. Return [] for other operands."""
     if not isinstance(left, ast.Tuple | ast.List) or not isinstance(right, ast.Tuple | ast.List):
         return []
     no_stars = not any(isinstance(part, ast.Starred) for part in (*left.elts, *right.elts))

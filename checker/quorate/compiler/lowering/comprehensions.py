@@ -15,7 +15,7 @@ from quorate.compiler.lowering.constant_lookups import LookupLowerer
 from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import VIEW_METHODS
 from quorate.compiler.lowering.python_containers import inherit_tags, tag_native
-from quorate.compiler.lowering.scope import Static
+from quorate.compiler.lowering.scope import StaticValue
 from quorate.language.types import (
     BoolType,
     EnumType,
@@ -42,9 +42,9 @@ class ComprehensionLowerer(LookupLowerer):
             )
         if isinstance(node, ast.DictComp):
             return self.lower_dict_comprehension(node, expected)
-        return self.collect_into(set if isinstance(node, ast.SetComp) else list, node, expected)
+        return self.lower_comprehension_as(set if isinstance(node, ast.SetComp) else list, node, expected)
 
-    def collect_into(self, builtin: type, node: Comprehension, expected: Type | None) -> ir.Expr:
+    def lower_comprehension_as(self, builtin: type, node: Comprehension, expected: Type | None) -> ir.Expr:
         """Lower a comprehension whose elements are collected into `builtin`: list, tuple, set or frozenset."""
         if isinstance(expected, OptionType):
             expected = expected.of
@@ -233,16 +233,16 @@ class ComprehensionLowerer(LookupLowerer):
         return slot, domain, tuple(lets)
 
     def lower_iterable(self, source: ast.expr) -> tuple[ir.Domain, Any]:
-        """Return the domain of an iterable, and a view that selects the values bound in each iteration.
+        """Return the domain that a loop ranges over, and a marker for what each iteration binds.
 
-        The view is "keys" (the element itself), a map (its value at the element), or `[map]` (element and value).
+        The marker is "keys" for the element itself, a map for `map[element]`, or `[map]` for both as a pair.
         """
         source = self.expand_table(source)
         if isinstance(source, ast.Call):
-            if isinstance(source.func, ast.Name) and self.lower(source.func) == Static(range):
+            if isinstance(source.func, ast.Name) and self.lower(source.func) == StaticValue(range):
                 return self.range_domain(source), "keys"
             if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *VIEW_METHODS):
-                return self.view_domain(source, source.func)
+                return self.method_call_domain(source, source.func)
             if (endless := self._infinite_iterator_name(source.func)) is not None:
                 hint = "iterate over range(...) instead"
                 raise self.error("Q402", f"{endless} may be infinite", source, hint)
@@ -250,7 +250,7 @@ class ComprehensionLowerer(LookupLowerer):
             value: ir.Expr = self.lower_display(source, source.elts, None)
             return ir.Elements(self.element_type(value.type, source), value), "keys"
         lowered = self.lower(source)
-        if isinstance(lowered, Static):
+        if isinstance(lowered, StaticValue):
             return ir.AllOf(self.domain_type(lowered, source)), "keys"
         value = self.unwrap(self.lower_value(source), source)
         if isinstance(value.type, MapType):
@@ -268,7 +268,7 @@ class ComprehensionLowerer(LookupLowerer):
         except CompileError:
             return None
         endless = {itertools.count: "count", itertools.cycle: "cycle", itertools.repeat: "repeat", iter: "iter"}
-        if isinstance(callee, Static):
+        if isinstance(callee, StaticValue):
             return next((name for factory, name in endless.items() if callee.value is factory), None)
         return None
 
@@ -285,20 +285,20 @@ class ComprehensionLowerer(LookupLowerer):
         return ir.Range(int_range(lo, max(lo, hi - 1)), start, stop)
 
     def _range_bound(self, node: ast.expr) -> ir.Expr:
-        value = self.unwrap_if(self.lower_value(node), IntType, node)
+        value = self.unwrap_optional_of(self.lower_value(node), IntType, node)
         if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
             hint = "iterate over a variable that holds versions" if isinstance(value.type, VersionType) else None
             raise self.error("Q305", f"range needs integers, got {self.describe(value)}", node, hint)
         return value
 
-    def view_domain(self, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
+    def method_call_domain(self, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
         owner = self.as_value(self.lower(function.value), function.value)
         if function.attr in ("values", "items"):
             owner = self.unwrap(owner, function.value, MapType)
         if function.attr == "of":
             kind = self.network_type(owner)
             message = self.lower(source.args[0]) if len(source.args) == 1 else None
-            if kind is None or not isinstance(message, Static) or message.value not in kind.messages:
+            if kind is None or not isinstance(message, StaticValue) or message.value not in kind.messages:
                 raise self.error("Q405", ".of(...) takes a message type of a network", source)
             option = kind.messages.index(message.value)
             return ir.Elements(kind.messages[option], owner, option), "keys"

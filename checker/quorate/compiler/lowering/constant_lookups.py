@@ -10,7 +10,7 @@ from quorate.compiler import ir
 from quorate.compiler.lowering.collections import CollectionLowerer
 from quorate.compiler.lowering.constant_tables import is_dict_table, item_literal, table_literal
 from quorate.compiler.lowering.conversion import with_prelude
-from quorate.compiler.lowering.scope import Static
+from quorate.compiler.lowering.scope import StaticValue
 from quorate.language.types import EnumType, IntType, NodeType
 
 DICT_VIEWS = {"keys": tuple, "values": lambda table: tuple(table.values())}
@@ -18,15 +18,15 @@ DICT_VIEWS = {"keys": tuple, "values": lambda table: tuple(table.values())}
 
 
 class LookupLowerer(CollectionLowerer):
-    """Lowerer for constant tables. A dict is not a state value, so only operations on it are lowered."""
+    """Lowerer for constant collections. A dict is not a state value, so only the operations on it are lowered."""
 
     def constant_dict(self, node: ast.expr) -> dict[Any, Any] | None:
         """Return the constant dict that a name or attribute refers to, or None."""
         resolved = self.resolve_reference(node) if isinstance(node, ast.Name | ast.Attribute) else None
-        return resolved.value if isinstance(resolved, Static) and is_dict_table(resolved.value) else None
+        return resolved.value if isinstance(resolved, StaticValue) and is_dict_table(resolved.value) else None
 
     def expand_table(self, node: ast.expr) -> ast.expr:
-        """Return a display of the elements if `node` refers to a constant table, or else `node` itself."""
+        """Replace a reference to a constant collection with a literal of its elements. Return other nodes unchanged."""
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in DICT_VIEWS:
             table = None if node.args else self.constant_dict(node.func.value)
             return node if table is None else item_literal(DICT_VIEWS[node.func.attr](table), node)
@@ -45,14 +45,14 @@ class LookupLowerer(CollectionLowerer):
             rows = node if table is None else item_literal(tuple(table.items()), node)
         else:
             rows = self.expand_table(node)
-        if isinstance(rows, ast.Tuple | ast.List) and rows.elts and _are_rows(rows.elts, width):
+        if isinstance(rows, ast.Tuple | ast.List) and rows.elts and _are_rows_of_width(rows.elts, width):
             return [list(column) for column in zip(*(row.elts for row in rows.elts), strict=True)]  # type: ignore[attr-defined]
         return None
 
     def is_set_of_rows(self, width: int, node: ast.expr) -> bool:
         """Return True if `node` is a constant set that contains only tuples of length `width`."""
         rows = self.expand_table(node)
-        return isinstance(rows, ast.Set) and _are_rows(rows.elts, width)
+        return isinstance(rows, ast.Set) and _are_rows_of_width(rows.elts, width)
 
     def lower_lookup(
         self, table: dict[Any, Any], key: ast.expr, node: ast.AST, default: ast.expr | None = None
@@ -86,7 +86,7 @@ class LookupLowerer(CollectionLowerer):
                 result = ir.Choose(indices, matches, ir.Const(indices, i), result)
             return result
 
-        if (items := self.mixed_tuple_parts(key)) and all(type(k) is tuple and len(k) == len(items) for k in table):
+        if (items := self.lower_mixed_tuple(key)) and all(type(k) is tuple and len(k) == len(items) for k in table):
             prelude: list[ir.Assign] = []
             hoisted = [self.hoist(part, prelude) for part in items]
             rows = ([item_literal(part, node) for part in k] for k in table)
@@ -113,5 +113,5 @@ class LookupLowerer(CollectionLowerer):
         raise self.error("Q212", f"a module-level dict does not support {function.attr}() here", node, hint)
 
 
-def _are_rows(elements: list[ast.expr], width: int) -> bool:
+def _are_rows_of_width(elements: list[ast.expr], width: int) -> bool:
     return all(isinstance(row, ast.Tuple | ast.List) and len(row.elts) == width for row in elements)

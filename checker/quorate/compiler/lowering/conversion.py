@@ -58,9 +58,9 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
 
 
 def dispatch_on_type(value: ir.Expr, options: Sequence[Type], use: Callable[[ir.Expr], ir.Expr], site: int) -> ir.Expr:
-    """Apply `use` to a union value downcast to whichever of `options` it has, failing at `site` if none matches.
+    """Branch on the record type of a union value, and apply `use` to the downcast value in each branch.
 
-    `use` must return the same type for every option.
+    A type not in `options` is a runtime error at `site`. `use` must return the same type for every option.
     """
     *others, last = options
     result = use(ir.Convert(last, value, site))

@@ -46,7 +46,7 @@ def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
             function = ast.copy_location(ast.Constant(cast("Any", builtin)), item)
             parts.append(ast.copy_location(ast.Call(function, [item.value], []), item))
         else:
-            parts.append(_display_like(node, [item]))
+            parts.append(_literal_of_same_kind(node, [item]))
     operator = ast.BitOr() if isinstance(node, ast.Set) else ast.Add()
     result = parts[0]
     for part in parts[1:]:
@@ -54,7 +54,7 @@ def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
     return result
 
 
-def _display_like(node: ast.List | ast.Tuple | ast.Set, elements: list[ast.expr]) -> ast.expr:
+def _literal_of_same_kind(node: ast.List | ast.Tuple | ast.Set, elements: list[ast.expr]) -> ast.expr:
     display = ast.Set(elements) if isinstance(node, ast.Set) else type(node)(elements, ast.Load())
     return ast.copy_location(display, node)
 
@@ -189,7 +189,7 @@ def _is_simple_read(node: ast.expr) -> bool:
 
 
 def bind_temps(values: list[ast.expr]) -> tuple[list[ast.stmt], list[ast.expr]]:
-    """Bind each value to a name that source code cannot spell. Return the assignments and the name nodes."""
+    """Assign each value to a temporary whose name cannot clash with user code. Return the assignments and names."""
     names = [f"the value at {value.lineno}:{value.col_offset}" for value in values]
     stmts = [make_assign(ast.copy_location(ast.Name(n, ast.Store()), v), v) for n, v in zip(names, values, strict=True)]
     return stmts, [ast.copy_location(ast.Name(n, ast.Load()), v) for n, v in zip(names, values, strict=True)]
@@ -214,7 +214,7 @@ def equality_generator(item: ast.expr, source: ast.expr) -> ast.GeneratorExp:
     return generator
 
 
-def expand_splice(seq: ast.expr, method: str, arguments: list[ast.expr], location: ast.AST) -> list[ast.stmt]:
+def expand_insert_or_remove(seq: ast.expr, method: str, arguments: list[ast.expr], location: ast.AST) -> list[ast.stmt]:
     """Expand `s.insert(i, x)` or `s.remove(x)` into simpler statements. Return [] for other methods."""
     match method, arguments:
         case "remove", [item]:

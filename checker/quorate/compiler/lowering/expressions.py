@@ -30,7 +30,7 @@ from quorate.compiler.lowering.constant_tables import is_dict_table, table_liter
 from quorate.compiler.lowering.conversion import ZERO, build_conversion, is_none
 from quorate.compiler.lowering.names import Lowered, NameLowerer
 from quorate.compiler.lowering.python_containers import inherit_tags, is_hashable, mixes_list_and_tuple, tag_result
-from quorate.compiler.lowering.scope import Method, Self, Static
+from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.ops import OPERATORS, Operator
 from quorate.data.errors import did_you_mean, join_names
 from quorate.language.types import (
@@ -111,7 +111,7 @@ class ExpressionLowerer(NameLowerer):
     # -- values, conversions and conditions
 
     def lower_value(self, node: ast.expr, expected: Type | None = None) -> ir.Expr:
-        """Lower an expression that must yield a runtime value. Displays adopt the `expected` type if they can."""
+        """Lower an expression that must have a runtime value. Literals take the `expected` type if possible."""
         return self.reject_network(self.as_value(self.lower(node, expected), node, expected), node)
 
     def reject_network(self, value: ir.Expr, node: ast.expr) -> ir.Expr:
@@ -121,18 +121,18 @@ class ExpressionLowerer(NameLowerer):
 
     def as_value(self, lowered: Lowered, node: ast.AST | None, expected: Type | None = None) -> ir.Expr:
         match lowered:
-            case Static(value):
+            case StaticValue(value):
                 constant = self.to_constant(value)
                 if constant is None:
                     if isinstance(value, str) and (member := self.str_enum_member(value, node, expected)) is not None:
                         return member
                     if isinstance(value, str):
                         message = f"{self.format_object(value)} cannot be part of the state"
-                        raise self.error("Q106", message, node, builtin_hints.for_string(value, expected))
+                        raise self.error("Q106", message, node, builtin_hints.hint_for_string(value, expected))
                     hint = "use an integer, a boolean, an Enum member, or a constant collection of these"
                     raise self.error("Q310", f"{self.format_object(value)} cannot be used as a value", node, hint)
                 return constant
-            case Self():
+            case ModelRef():
                 raise self.error("Q310", "the model itself is not a value", node)
             case Method(function):
                 name = getattr(function, "__name__", "this")
@@ -173,7 +173,7 @@ class ExpressionLowerer(NameLowerer):
                 raise self.error("Q303", f"expected {wanted} as the map key, got {actual}", node, fix)
             is_element = isinstance(target, MapType) and is_assignable(value.type, target.value_type)
             element_hint = "to write one element of the map, write ...[key] = ..."
-            fix = element_hint if is_element else type_error_hints.for_conversion(value.type, target)
+            fix = element_hint if is_element else type_error_hints.hint_for_conversion(value.type, target)
             raise self.error("Q301", f"expected {wanted}, got {actual}", node, fix)
         return build_conversion(value, inherit_tags(target, value.type), self.new_site(kind, node), self.new_slot)
 
@@ -197,7 +197,7 @@ class ExpressionLowerer(NameLowerer):
             "Q306",
             f"expected a boolean condition, got {self.describe(value)}",
             node,
-            type_error_hints.for_condition(value.type),
+            type_error_hints.hint_for_condition(value.type),
         )
 
     def lower_and_or(self, node: ast.BoolOp, lower: Callable[[ast.expr], ir.Expr]) -> ir.Expr:
@@ -261,13 +261,13 @@ class ExpressionLowerer(NameLowerer):
     def resolve_reference(self, node: ast.Name | ast.Attribute) -> Lowered | ast.expr:
         """Resolve a name or attribute. A constant table resolves to the syntax tree of its literal."""
         resolved = self.lower_name(node) if isinstance(node, ast.Name) else self.lower_attribute(node)
-        return (table_literal(resolved.value, node) if isinstance(resolved, Static) else None) or resolved
+        return (table_literal(resolved.value, node) if isinstance(resolved, StaticValue) else None) or resolved
 
     def lower_subscript(self, node: ast.Subscript) -> ir.Expr:
         lowered = self.lower(node.value)
-        if isinstance(lowered, Static) and is_dict_table(lowered.value):
+        if isinstance(lowered, StaticValue) and is_dict_table(lowered.value):
             return self.lower_lookup(lowered.value, node.slice, node)
-        if isinstance(lowered, Static) and isinstance(lowered.value, Type | type):
+        if isinstance(lowered, StaticValue) and isinstance(lowered.value, Type | type):
             raise self.subscripted_type_error(lowered.value, node)
         owner = self.unwrap(self.reject_network(self.as_value(lowered, node.value), node.value), node.value, MapType)
         if isinstance(node.slice, ast.Slice):
@@ -352,18 +352,18 @@ class ExpressionLowerer(NameLowerer):
         return ir.Operate(tag_result(SeqType(element, m + n), left_type, right_type), "concat", pair)
 
     def lower_operands(self, left: ast.expr, right: ast.expr, expected: Type | None) -> tuple[ir.Expr, ir.Expr]:
-        """Lower two operands, letting a display or a string literal take its type from the other operand."""
+        """Lower two operands. A collection or string literal takes its type from the other operand."""
         if isinstance(right, ast.Constant) and isinstance(right.value, str):
             first = self.lower_value(left)
             return first, self.lower_value(right, first.type)
         if isinstance(left, ast.Constant) and isinstance(left.value, str):
             second = self.lower_value(right)
             return self.lower_value(left, second.type), second
-        if _is_display(left) and not _is_display(right):
+        if _is_collection_literal(left) and not _is_collection_literal(right):
             second = self.lower_value(right, expected)
-            return self.lower_value(left, _display_hint(second.type, expected)), second
+            return self.lower_value(left, _expected_literal_type(second.type, expected)), second
         first = self.lower_value(left, expected)
-        second = self.lower_value(right, _display_hint(first.type, expected))
+        second = self.lower_value(right, _expected_literal_type(first.type, expected))
         return self.promote_min_max(first, left, second), self.promote_min_max(second, right, first)
 
     def promote_min_max(self, value: ir.Expr, node: ast.expr, other: ir.Expr) -> ir.Expr:
@@ -381,11 +381,11 @@ class ExpressionLowerer(NameLowerer):
             if kind == "int" and is_int_enum(argument.type):
                 argument = self.int_enum_value(argument, node)
             if kind == "int":
-                argument = self.unwrap_if(argument, IntType, node)
+                argument = self.unwrap_optional_of(argument, IntType, node)
             if not isinstance(argument.type, IntType if kind == "int" else BoolType):
                 needed = "integers" if kind == "int" else "booleans"
                 message = f"{row.symbol} needs {needed}, got {self.describe(argument)}"
-                raise self.error("Q305", message, node, type_error_hints.for_arithmetic(argument.type))
+                raise self.error("Q305", message, node, type_error_hints.hint_for_arithmetic(argument.type))
             parts.append(argument)
         if any(isinstance(part.type, VersionType) for part in parts):
             return self.apply_version_op(row, parts, node)
@@ -413,7 +413,7 @@ class ExpressionLowerer(NameLowerer):
         """Apply an operator to versions, which support only comparison, `min`, `max` and adding a constant."""
         kind, *others = sorted((part.type for part in parts), key=lambda t: not isinstance(t, VersionType))
         assert isinstance(kind, VersionType)
-        common, name = join_versions(kind, others[0]) if others else None, kind.root.describe()
+        common, name = join_versions(kind, others[0]) if others else None, kind.base_version_type.describe()
         if common and row.result == "bool":
             return ir.Operate(BOOL, row.name, tuple(parts))
         if common and row.name in ("min2", "max2"):
@@ -423,8 +423,12 @@ class ExpressionLowerer(NameLowerer):
         hint = f"write self.{name}.new() for a version greater than all earlier ones"
         match row.name, others:
             case "add", [IntType(lo=addend, hi=hi)] if 0 <= addend == hi and parts[0].type == kind:
-                if addend <= kind.headroom:
-                    sum_type = LaterType(kind.root, kind.plus - kind.headroom + addend) if addend else kind
+                if addend <= kind.max_added_offset:
+                    sum_type = (
+                        LaterType(kind.base_version_type, kind.plus - kind.max_added_offset + addend)
+                        if addend
+                        else kind
+                    )
                     return ir.Operate(sum_type, "add", tuple(parts))
                 message = f"{addend} cannot be added to {kind.noun_phrase()}"
                 raise self.error("Q305", message, node, f"{hint}; or declare {name} = Version(..., plus={addend})")
@@ -437,7 +441,7 @@ class ExpressionLowerer(NameLowerer):
             "Q304",
             f"cannot compare {self.describe(left)} with {self.describe(right)}",
             node,
-            type_error_hints.for_comparison(left.type, right.type),
+            type_error_hints.hint_for_comparison(left.type, right.type),
         )
 
     def lower_unary(self, node: ast.UnaryOp) -> ir.Expr:
@@ -480,7 +484,7 @@ class ExpressionLowerer(NameLowerer):
 
         A map's keys follow from its type, so only callers that read its values pass `MapType` as `extra`.
         """
-        return self.unwrap_if(value, SetType | SeqType | BagType | extra, node)
+        return self.unwrap_optional_of(value, SetType | SeqType | BagType | extra, node)
 
     def check_hashable(self, value: ir.Expr, use: str, node: ast.AST) -> None:
         """Reject a value that Python cannot use as a set element or dict key."""
@@ -508,7 +512,7 @@ class ExpressionLowerer(NameLowerer):
         return kind is not None and kind.form == "fifo"
 
     def lower_cardinality(self, kind: Type, node: ast.AST | None) -> ir.Expr:
-        """Return the number of values of a type as a constant that keeps the parameter expression behind it."""
+        """Return a type's size as an IR constant that also records how the size depends on the model's parameters."""
         match kind:
             case IntType():
                 lo, hi = kind.bounds
@@ -566,13 +570,13 @@ def _is_none_test(node: ast.expr) -> bool:
     return any(isinstance(side, ast.Constant) and side.value is None for side in sides)
 
 
-def _is_display(node: ast.expr) -> bool:
+def _is_collection_literal(node: ast.expr) -> bool:
     if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "set":
         return True
     return isinstance(node, ast.Set | ast.List | ast.Tuple | ast.SetComp | ast.ListComp)
 
 
-def _display_hint(kind: Type, expected: Type | None) -> Type | None:
+def _expected_literal_type(kind: Type, expected: Type | None) -> Type | None:
     if isinstance(kind, OptionType):
         kind = kind.of
     return kind if isinstance(kind, SetType | SeqType) else expected

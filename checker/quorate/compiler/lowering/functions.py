@@ -14,7 +14,7 @@ from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.calls import CallLowerer, is_super_method
 from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.names import Lowered
-from quorate.compiler.lowering.scope import Binding, Method, Scope, Self, Static
+from quorate.compiler.lowering.scope import Binding, Method, ModelRef, Scope, StaticValue
 from quorate.compiler.source import SourceFunction
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
@@ -130,11 +130,11 @@ class FunctionLowerer(CallLowerer):
         for param in parameters:
             lowered = self.lower(passed[param]) if param in passed else self.lower_default(defaults[param], node)
             binding: Binding
-            if isinstance(lowered, Static):
+            if isinstance(lowered, StaticValue):
                 lowered = self.to_constant(lowered.value) or lowered
             # Pure code writes no state variable, so the parameter can alias the variable.
             can_alias = self.pure and isinstance(lowered, ir.Variable)
-            if can_alias or isinstance(lowered, Static | Self | Method | ir.Const | ir.Local):
+            if can_alias or isinstance(lowered, StaticValue | ModelRef | Method | ir.Const | ir.Local):
                 binding = lowered
             else:
                 binding = self.new_slot(lowered.type)
@@ -145,7 +145,7 @@ class FunctionLowerer(CallLowerer):
 
     def lower_default(self, value: Any, node: ast.Call) -> Lowered:
         table = table_literal(value, node)
-        return Static(value) if table is None else self.lower(table)
+        return StaticValue(value) if table is None else self.lower(table)
 
     def assign_name(self, name: str, slot: int, value: ir.Expr, node: ast.AST) -> ir.Statement:
         """Bind `name` to `slot`, extend the slot's type to hold `value`, and return the assignment."""

@@ -14,7 +14,7 @@ from quorate.compiler import ir
 from quorate.compiler.compile_error import CascadingError
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, int_range
 from quorate.compiler.lowering.python_containers import tag_native
-from quorate.compiler.lowering.scope import Method, Scope, Self, Static
+from quorate.compiler.lowering.scope import Method, ModelRef, Scope, StaticValue
 from quorate.compiler.lowering.unions import UnionLowerer
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import ActionDeclaration
@@ -37,7 +37,7 @@ from quorate.language.types import (
     VersionType,
 )
 
-Lowered = ir.Expr | Static | Self | Method
+Lowered = ir.Expr | StaticValue | ModelRef | Method
 
 
 LOGIC_HINTS = {
@@ -54,14 +54,14 @@ class NameLowerer(UnionLowerer):
         """Lower an expression (implemented in `expressions`)."""
 
     @abstractmethod
-    def call_helper(self, method: Method, node: ast.Call) -> ir.Expr:
+    def lower_helper_call(self, method: Method, node: ast.Call) -> ir.Expr:
         """Lower a helper call that is used as a value (implemented in `calls`)."""
 
     def lower_literal(self, node: ast.Constant) -> Lowered:
         if isinstance(node.value, float | complex):
             raise self.unsupported(node, "a fractional number", "use integers; scale them if necessary", "Q105")
         if isinstance(node.value, str | dict | type | types.BuiltinFunctionType):
-            return Static(node.value)
+            return StaticValue(node.value)
         constant = self.to_constant(node.value)
         if constant is None:
             raise self.unsupported(node, "this literal", "use a boolean, an integer, an Enum member or a node")
@@ -87,11 +87,11 @@ class NameLowerer(UnionLowerer):
         return None
 
     def lower_parameter(self, declared: int | Expression) -> Lowered:
-        """Evaluate an expression over model parameters to a constant that keeps the expression as its source."""
+        """Evaluate an expression over model parameters to an IR constant, which also records the expression."""
         value = evaluate_constant(declared, self.model.parameters_in_use)
         constant = self.to_constant(value)
         if not isinstance(constant, ir.Const) or not isinstance(declared, Expression):
-            return constant or Static(value)
+            return constant or StaticValue(value)
         kind = constant.type
         if isinstance(kind, IntType):
             kind = int_range(*self.model._resolver.constant_bounds(declared))
@@ -126,16 +126,16 @@ class NameLowerer(UnionLowerer):
                 else "assign to it on every path"
             )
             raise self.error("Q202", f"{node.id} may be unassigned here", node, fix)
-        if node.id in scope.function.variadic:
+        if node.id in scope.function.variadic_parameters:
             raise self.unsupported(node, f"the variadic parameter {node.id}", "name each parameter, or pass a tuple")
         enclosing = (self.closure_variables(scope), scope.function.code.__globals__, vars(builtins))
         for namespace in (scope.function.keyword_defaults, *enclosing):
             if node.id in namespace:
-                return Static(namespace[node.id])
+                return StaticValue(namespace[node.id])
         if node.id in scope.function.bound_names:
             raise self.error("Q202", f"{node.id} may be unassigned here", node, "assign to it on every path")
         if type(self.model).lookup(node.id) is not None:
-            model = next((name for name, binding in scope.names.items() if isinstance(binding, Self)), "self")
+            model = next((name for name, binding in scope.names.items() if isinstance(binding, ModelRef)), "self")
             fix = f"did you mean {model}.{node.id}?"
             raise self.error("Q208", f"{node.id} is an attribute of the model, not a local or global name", node, fix)
         hint = LOGIC_HINTS.get(node.id.lower()) or did_you_mean(
@@ -154,9 +154,9 @@ class NameLowerer(UnionLowerer):
     def lower_attribute(self, node: ast.Attribute) -> Lowered:
         owner = self.lower(node.value)
         match owner:
-            case Self(state):
+            case ModelRef(state):
                 return self.lower_model_attribute(owner, state, node)
-            case Static(value):
+            case StaticValue(value):
                 if isinstance(value, VersionType) and node.attr == "new":
                     reason = f"{value.describe()}.new() must be called unconditionally and without arguments"
                     raise self.error("Q505", reason, node, f"write v = {ast.unparse(node)}() in a statement of its own")
@@ -164,7 +164,7 @@ class NameLowerer(UnionLowerer):
                     hint = "read the field from a value of this type"
                     raise self.error("Q204", f"a type has no attribute {node.attr}", node, hint)
                 try:
-                    return Static(getattr(value, node.attr))
+                    return StaticValue(getattr(value, node.attr))
                 except AttributeError:
                     names = list(value.__members__) if isinstance(value, enum.EnumMeta) else dir(value)
                     raise self.error(
@@ -175,7 +175,7 @@ class NameLowerer(UnionLowerer):
                     ) from None
             case Method():
                 raise self.error("Q209", f"a function has no attribute {node.attr}", node)
-        owner = self.unwrap_if(owner, RecordType | UnionType | NodeType, node)
+        owner = self.unwrap_optional_of(owner, RecordType | UnionType | NodeType, node)
         if isinstance(owner.type, UnionType):
             fields = dict.fromkeys(name for option in owner.type.options for name in option.fields)
             if node.attr not in fields:
@@ -200,7 +200,7 @@ class NameLowerer(UnionLowerer):
             hint = f"compare it with a member, such as {owner.type.describe()}.{owner.type.members[0].name}"
         raise self.error("Q204", f"{owner.type.describe()} has no attribute {node.attr} in a model", node, hint)
 
-    def lower_model_attribute(self, owner: Self, state: int, node: ast.Attribute) -> Lowered:
+    def lower_model_attribute(self, owner: ModelRef, state: int, node: ast.Attribute) -> Lowered:
         name, model = node.attr, self.model
         if name in model.variables:
             kind = model.variables[name]
@@ -209,7 +209,7 @@ class NameLowerer(UnionLowerer):
             return ir.Variable(inner, self.shared.variables.index(name), state)
         if name in model.types:
             kind = model.types[name]
-            return ir.Const(kind, 0) if isinstance(kind, NodeType) and kind.is_party else Static(kind)
+            return ir.Const(kind, 0) if isinstance(kind, NodeType) and kind.is_party else StaticValue(kind)
         declared = type(model).lookup(name)
         if isinstance(declared, Expression):
             return self.lower_parameter(declared)
@@ -223,11 +223,11 @@ class NameLowerer(UnionLowerer):
         if isinstance(declared, functools.cached_property):
             raise self.error("Q310", f"{name} would cache its value across states", node, "write @property")
         if isinstance(declared, property) and declared.fget is not None:
-            return self.call_helper(Method(declared.fget, owner), ast.copy_location(ast.Call(node, [], []), node))
+            return self.lower_helper_call(Method(declared.fget, owner), ast.copy_location(ast.Call(node, [], []), node))
         return self.bind_class_attribute(declared, owner)
 
     @staticmethod
-    def bind_class_attribute(declared: Any, owner: Self) -> Lowered:
+    def bind_class_attribute(declared: Any, owner: ModelRef) -> Lowered:
         """Resolve a class attribute as if it were read from the model instance, binding methods to `owner`."""
         match declared:
             case ActionDeclaration():
@@ -238,4 +238,4 @@ class NameLowerer(UnionLowerer):
                 return Method(declared.__func__, None)
             case _ if callable(declared) and not isinstance(declared, type):
                 return Method(declared, owner)
-        return Static(declared)
+        return StaticValue(declared)

@@ -16,7 +16,7 @@ Shape = TypeVar("Shape", bound=Type)
 
 
 def tag_native(builtin: type, shape: Shape, item_type: Type) -> Shape:
-    """Return a copy of `shape` tagged as the container `builtin`, whose items take their tags from `item_type`."""
+    """Return the type `shape` marked as the Python container `builtin`, with its items marked like `item_type`."""
     attribute = _item_attribute(shape)
     assert attribute is not None
     tagged = copy.copy(shape)
@@ -26,7 +26,7 @@ def tag_native(builtin: type, shape: Shape, item_type: Type) -> Shape:
 
 
 def inherit_tags(shape: Shape, *sources: Type) -> Shape:
-    """Return `shape` with the native container tags of `sources`, merged at every nesting level."""
+    """Return the type `shape`, marked at each nesting level with the Python containers that `sources` may be."""
     unwrapped = [source.of if isinstance(source, OptionType) else source for source in sources]
     attribute = _item_attribute(shape)
     if attribute is None:
@@ -46,16 +46,16 @@ def inherit_tags(shape: Shape, *sources: Type) -> Shape:
 
 
 def tag_result(result: Shape, left: Type, right: Type) -> Shape:
-    """Tag the result type of a binary collection operator: it is native only if both operands are."""
+    """Mark the result type of a binary collection operator as a Python container only if both operands are one."""
     tagged = copy.copy(result)
     tagged.made_as = left.made_as | right.made_as if left.made_as and right.made_as else frozenset()
     return tagged
 
 
-def native_tags(kind: Type) -> tuple[Any, ...]:
-    """Return the container tags of a type at every nesting level, which type equality ignores."""
+def container_tags(kind: Type) -> tuple[Any, ...]:
+    """Return the Python containers that a type's values may be, at each nesting level. Type equality ignores them."""
     attribute = _item_attribute(kind)
-    return () if attribute is None else (kind.made_as, native_tags(getattr(kind, attribute)))
+    return () if attribute is None else (kind.made_as, container_tags(getattr(kind, attribute)))
 
 
 def has_list_tuple_mismatch(left: Type, right: Type) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.lowering.coercion import describe_type, storage_join
-from quorate.compiler.lowering.python_containers import inherit_tags, native_tags
+from quorate.compiler.lowering.python_containers import container_tags, inherit_tags
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import Diagnostic, Span
 from quorate.language.model import Model
@@ -20,14 +20,14 @@ MAX_PASSES = 12
 
 
 @dataclass(frozen=True)
-class Static:
+class StaticValue:
     """A compile-time Python object that is not a state value, such as a type, a function or a string."""
 
     value: Any
 
 
 @dataclass(frozen=True)
-class Self:
+class ModelRef:
     """A reference to the model, in the current state (0) or, in a step invariant, the old state (1)."""
 
     state: int = 0
@@ -38,10 +38,10 @@ class Method:
     """A method or function to inline. `owner` is bound to its first parameter, and is None for a plain function."""
 
     function: Any
-    owner: Self | None
+    owner: ModelRef | None
 
 
-Binding = int | ir.Expr | Static | Self | Method
+Binding = int | ir.Expr | StaticValue | ModelRef | Method
 
 
 @dataclass
@@ -146,7 +146,7 @@ class Lowerer:
                 node,
                 "use a separate variable for each type",
             )
-        if old is None or joined != old or native_tags(joined) != native_tags(old):
+        if old is None or joined != old or container_tags(joined) != container_tags(old):
             if old is not None and joined != old and self.passes > PASSES_BEFORE_WIDENING:
                 joined = inherit_tags(widen_type(joined), joined)
             self.types_changed = True

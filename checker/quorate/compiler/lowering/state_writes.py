@@ -12,7 +12,7 @@ from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.calls import MUTATING_METHODS
 from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
 from quorate.compiler.lowering.conversion import has_type
-from quorate.compiler.lowering.scope import Self
+from quorate.compiler.lowering.scope import ModelRef
 from quorate.compiler.lowering.versions import VersionLowerer
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import ActionDeclaration
@@ -40,7 +40,7 @@ class WriteLowerer(VersionLowerer):
             advice = "properties and helpers inside expressions are read-only; in an action, write x = self.helper()"
             raise self.error("Q504", "the state cannot be changed here", node, advice)
         match node:
-            case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), Self):
+            case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), ModelRef):
                 if attribute not in self.model.variables:
                     self.lower(node)  # Raises a more specific error if the attribute does not exist.
                     raise self.not_a_variable_error(attribute, node)
@@ -124,13 +124,15 @@ class WriteLowerer(VersionLowerer):
         owner = self.as_value(self.lower(function.value), function.value)
         if isinstance(function.value, ast.Name):
             raise self.local_mutation_error(function.value, name, node, owner.type)
-        if node.keywords and builtin_hints.for_method(owner.type, name, "", ""):
+        if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
             raise self.unknown_method_error(function, owner.type, node)
         arguments = self.positional_args(node)
         network = self.network_type(owner)
         if network is not None:
             return self.lower_network_call(name, network, node, function.value)
-        if isinstance(owner.type, SeqType) and (stmts := desugar.expand_splice(function.value, name, arguments, node)):
+        if isinstance(owner.type, SeqType) and (
+            stmts := desugar.expand_insert_or_remove(function.value, name, arguments, node)
+        ):
             return list(self.lower_block(stmts))
         in_variant = isinstance(function.value, ast.Attribute) and self.has_variant_on_path(function.value.value)
         kind: Any = owner.type if in_variant else self.lower_target(function.value).type

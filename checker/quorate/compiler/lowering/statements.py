@@ -14,7 +14,7 @@ from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, non_optional
 from quorate.compiler.lowering.functions import Body
-from quorate.compiler.lowering.scope import Binding, Method, Self, Static
+from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticValue
 from quorate.compiler.lowering.state_writes import WriteLowerer
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
@@ -183,10 +183,10 @@ class StatementLowerer(WriteLowerer):
             return self.set_variant_field(target, self.lower_as(value, self.lower_value(target).type), [])
         lvalue = self.lower_target(target)
         stored = self.lower_as(value, lvalue.type)
-        self.check_process_jump(target, lvalue, stored, value)
+        self.check_pc_write(target, lvalue, stored, value)
         return [ir.Store(lvalue, stored)]
 
-    def check_process_jump(self, target: ast.expr, lvalue: ir.Target, stored: ir.Expr, node: ast.expr) -> None:
+    def check_pc_write(self, target: ast.expr, lvalue: ir.Target, stored: ir.Expr, node: ast.expr) -> None:
         """Reject a user's write to a process's program counter, unless it resets the process to its start."""
         name = self.shared.variables[lvalue.variable]
         declared = self.model._declared[name]
@@ -200,7 +200,7 @@ class StatementLowerer(WriteLowerer):
         """Return the model method that `node` calls if that method may write to the state, or else None."""
         if not isinstance(node, ast.Call) or not isinstance(node.func, ast.Attribute):
             return None
-        if not isinstance(node.func.value, ast.Name) or not isinstance(self.lower(node.func.value), Self):
+        if not isinstance(node.func.value, ast.Name) or not isinstance(self.lower(node.func.value), ModelRef):
             return None
         callee = self.resolve_callee(node)
         if not isinstance(callee, Method) or not isinstance(callee.function, FunctionType):
@@ -212,7 +212,7 @@ class StatementLowerer(WriteLowerer):
 
     def assign_local(self, target: ast.Name, value: ast.expr) -> list[ir.Statement]:
         binding = self.scope.names.get(target.id)
-        if isinstance(binding, Static | Self | Method):
+        if isinstance(binding, StaticValue | ModelRef | Method):
             raise self.error("Q506", f"{target.id} cannot be assigned", target, "use another name")
         live = isinstance(binding, int) and target.id in self.scope.assigned
         lowered = self.lower_value(value, self.slot_types[binding] if live else None)  # type: ignore[index]
@@ -239,17 +239,17 @@ class StatementLowerer(WriteLowerer):
         function = node.func
         if isinstance(function, ast.Attribute) and not isinstance(function.value, ast.Call):
             owner = self.lower(function.value)
-            if not isinstance(owner, Static | Self | Method):
+            if not isinstance(owner, StaticValue | ModelRef | Method):
                 return self.lower_mutating_call(node, function)
         callee = self.resolve_callee(node)
-        if isinstance(callee, Static) and callee.value in (require, within):
+        if isinstance(callee, StaticValue) and callee.value in (require, within):
             return self.lower_guard(callee.value.__name__, node)
-        if isinstance(callee, Static) and callee.value in (title, record_sql):
+        if isinstance(callee, StaticValue) and callee.value in (title, record_sql):
             return self.lower_title(node)
-        if isinstance(callee, Static) and isinstance(callee.value, Property):
+        if isinstance(callee, StaticValue) and isinstance(callee.value, Property):
             callee = Method(callee.value.predicate, None)
         if (
-            isinstance(callee, Static)
+            isinstance(callee, StaticValue)
             and isinstance(callee.value, FunctionType)
             and not builtin_hints.is_stdlib_function(callee.value)
         ):
@@ -261,7 +261,7 @@ class StatementLowerer(WriteLowerer):
                 # The result is unused, but computing it may fail.
                 self.hoist(result, evaluated)
             return [*body, *evaluated]
-        if isinstance(callee, Static) and callable(callee.value):
+        if isinstance(callee, StaticValue) and callable(callee.value):
             self.lower_call(node, None)  # Raises a more specific error if the function is unsupported.
         raise self.unsupported(node, "an expression without effect", "assign it, or remove it", "Q108")
 
@@ -276,15 +276,20 @@ class StatementLowerer(WriteLowerer):
         return [guard]
 
     def lower_title(self, node: ast.Call) -> list[ir.Statement]:
-        """Lower `title(...)`. Only Python formats titles, but the arguments are evaluated so that errors match."""
-        if not node.args or not isinstance(self.lower(node.args[0]), Self):
+        """Lower `title(...)`. Only Python formats step titles, but the arguments are evaluated to raise the same
+        errors."""
+        if not node.args or not isinstance(self.lower(node.args[0]), ModelRef):
             raise self.error(
                 "Q210", "title takes the model as its first argument", node, 'write title(self, "reads", self.job)'
             )
         if is_generated(node):
             return []
         args = [self.lower(part) for part in (*node.args[1:], *(keyword.value for keyword in node.keywords))]
-        return [ir.Assign(self.new_slot(arg.type), arg) for arg in args if not isinstance(arg, Static | Self | Method)]
+        return [
+            ir.Assign(self.new_slot(arg.type), arg)
+            for arg in args
+            if not isinstance(arg, StaticValue | ModelRef | Method)
+        ]
 
     # -- control flow
 
@@ -355,7 +360,7 @@ class StatementLowerer(WriteLowerer):
         return [*prelude, ir.Block(break_label, (ir.For(slot, domain, (*lets, *copies, *body), continue_label),))]
 
     def copy_loop_vars(self, target: ast.expr, assigned: set[str], env: dict[str, Binding], changed: set[str]) -> Body:
-        """Copy each loop variable that is assigned before the loop, or `changed` in its body, to a named local."""
+        """Copy a loop variable to its own local if the name is assigned before the loop or `changed` in its body."""
         copies = []
         for part in ast.walk(target):
             if isinstance(part, ast.Name) and (part.id in assigned or part.id in changed):

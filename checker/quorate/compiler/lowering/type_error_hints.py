@@ -18,7 +18,7 @@ from quorate.language.types import (
 )
 
 
-def for_conversion(source: Type, target: Type) -> str | None:
+def hint_for_conversion(source: Type, target: Type) -> str | None:
     """Return a hint for a `source` value that is used where `target` is required, or None."""
     target = target.of if isinstance(target, OptionType) else target
     match source, target:
@@ -39,14 +39,14 @@ def for_conversion(source: Type, target: Type) -> str | None:
     return None
 
 
-def for_condition(kind: Type) -> str | None:
+def hint_for_condition(kind: Type) -> str | None:
     """Return a hint for a non-boolean value that is used as a condition, or None."""
     if isinstance(kind, VersionType):
         return f"compare it with another {kind.describe()}"
     return "compare it, for example with `is not None`" if isinstance(kind, OptionType) else None
 
 
-def for_comparison(left: Type, right: Type) -> str | None:
+def hint_for_comparison(left: Type, right: Type) -> str | None:
     """Return a hint for a comparison between incompatible types, or None."""
     if {type(left), type(right)} == {BoolType, IntType}:
         return "use the boolean directly, or with `not`"
@@ -67,7 +67,7 @@ def for_comparison(left: Type, right: Type) -> str | None:
     return f"compare with a member: {enum_type.enum.__name__}.{enum_type.members[0].name}"
 
 
-def for_arithmetic(kind: Type) -> str | None:
+def hint_for_arithmetic(kind: Type) -> str | None:
     """Return a hint for a non-integer operand of an integer operator, or None."""
     match kind:
         case BoolType():

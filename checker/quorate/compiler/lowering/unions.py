@@ -11,7 +11,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL, join, non_optional, record_names
 from quorate.compiler.lowering.conversion import build_conversion, dispatch_on_type, has_type, is_none
-from quorate.compiler.lowering.scope import Lowerer, Static
+from quorate.compiler.lowering.scope import Lowerer, StaticValue
 from quorate.language.types import OptionType, RecordType, Type, UnionType
 
 
@@ -20,7 +20,7 @@ class UnionLowerer(Lowerer):
     def lower(self, node: ast.expr, expected: Type | None = None) -> Any:
         """Lower an expression (implemented in `expressions`)."""
 
-    def unwrap_if(self, value: ir.Expr, kinds: Any, node: ast.AST) -> ir.Expr:
+    def unwrap_optional_of(self, value: ir.Expr, kinds: Any, node: ast.AST) -> ir.Expr:
         """Unwrap an optional value whose inner type is an instance of `kinds`. None is a runtime error."""
         if isinstance(value.type, OptionType) and isinstance(value.type.of, kinds):
             return ir.Convert(value.type.of, value, self.new_site("none", node))
@@ -82,7 +82,7 @@ class UnionLowerer(Lowerer):
             groups = [self.isinstance_names(item) for item in node.elts]
             return None if None in groups else frozenset[str | None]().union(*(g for g in groups if g is not None))
         lowered = self.lower(node)
-        if isinstance(lowered, Static) and isinstance(lowered.value, RecordType | UnionType):
+        if isinstance(lowered, StaticValue) and isinstance(lowered.value, RecordType | UnionType):
             return record_names(lowered.value)
         return None
 

@@ -10,7 +10,7 @@ from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import FunctionLowerer
-from quorate.compiler.lowering.scope import Self
+from quorate.compiler.lowering.scope import ModelRef
 from quorate.language.types import IntType, RecordType, SetType, UnionType, VersionType, version_types
 from quorate.language.versions import version_counter_name
 
@@ -48,9 +48,9 @@ class VersionLowerer(FunctionLowerer):
         """Return the version type if `node` is a call like `self.Ver.new()`, or else None."""
         match node:
             case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "new"), [], []):
-                if isinstance(self.scope.names.get(owner), Self):
+                if isinstance(self.scope.names.get(owner), ModelRef):
                     kind = self.model.types.get(name)
-                    return kind if isinstance(kind, VersionType) and kind.root == kind else None
+                    return kind if isinstance(kind, VersionType) and kind.base_version_type == kind else None
         return None
 
     def allocate_version(self, name: str, kind: VersionType, node: ast.AST) -> list[ir.Statement]:
@@ -76,14 +76,16 @@ class VersionLowerer(FunctionLowerer):
         return ir.Variable(self.model.variables[name], self.shared.variables.index(name))
 
     def version_guards(self, choices: list[ir.Choice]) -> Iterator[ir.Guard]:
-        """Yield guards that restrict versions in arguments to those in use, which are the ranks below the counter."""
+        """Yield guards that restrict the versions in an action's arguments to those in use: the ranks below the
+        counter."""
         for choice in choices:
             for root in version_types(choice.domain.type) if isinstance(choice.domain, ir.AllOf) else ():
                 value = ir.Local(choice.domain.type, choice.slot)
                 yield ir.Guard("require", self.is_in_use(value, root), self.new_site("require", None, is_written=False))
 
     def is_in_use(self, value: ir.Expr, root: VersionType) -> ir.Expr:
-        """Build the condition that every version of type `root` inside `value` is below its counter."""
+        """Build the condition that every version of type `root` inside `value` is in use, that is, below its
+        counter."""
         kind = value.type
         match kind:
             case VersionType():

@@ -65,7 +65,8 @@ def command_label(suggestion: SuggestedCommand) -> str:
 
 @dataclass(frozen=True)
 class ExpectedViolationMissed:
-    """A buggy variant whose expected violation was not found. It is expected `at` these parameters (None: current)."""
+    """A note that a buggy variant's expected violation was not found. `at` has the parameters that expose it, or None
+    for the current ones."""
 
     model: str
     property: str
@@ -81,7 +82,7 @@ class UntakenActions:
 
 @dataclass(frozen=True)
 class SuggestInvariant:
-    """A model without properties. The note shows an example invariant over `variable`."""
+    """A note that the model has no properties, with an example invariant over `variable`."""
 
     variable: str
 
@@ -101,11 +102,11 @@ class TemporalNotSimulated:
 
 
 class SuggestProve(Fieldless):
-    """A proof attempt that had only the short time budget of a background proof."""
+    """A note that `quorate prove` allows more time than the proof attempted during a search."""
 
 
 @dataclass(frozen=True)
-class NotInBaseline:
+class ChecksNotInBaseline:
     checks: int
 
 
@@ -138,7 +139,7 @@ AdviceNote: TypeAlias = (
     | LargestVariable
     | TemporalNotSimulated
     | SuggestProve
-    | NotInBaseline
+    | ChecksNotInBaseline
     | BaselineDiffers
     | MissingDecorator
     | BigChecksSkipped
@@ -170,7 +171,7 @@ def describe_note(note: AdviceNote) -> str:
             return f"Not checked: {join_names(properties)} (temporal properties need `quorate check`)"
         case SuggestProve():
             return "`quorate prove` allows more time"
-        case NotInBaseline(checks):
+        case ChecksNotInBaseline(checks):
             return f"{_count_checks(checks)} not in the baseline yet; run `quorate test --update` to record the results"
         case BaselineDiffers():
             return "every verdict is as expected, but the behavior changed; run `quorate test --update` to accept it"

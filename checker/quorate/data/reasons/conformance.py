@@ -30,18 +30,20 @@ class NoSuchMessage(Fieldless):
 
 
 @dataclass(frozen=True)
-class NoSuchValue:
+class ArgumentOutOfType:
     """A step with an argument `value` outside its declared type `kind`."""
 
     value: Any
     kind: str
 
 
-class NoSuchArguments(Fieldless):
-    """A step whose arguments are valid individually, but not in this combination and state."""
+class ArgumentsUnavailable(Fieldless):
+    """A step whose arguments each have the right type, but cannot be chosen together in the current state."""
 
 
-RejectionReason: TypeAlias = StateDiffers | StepBlocked | StepFails | NoSuchMessage | NoSuchValue | NoSuchArguments
+RejectionReason: TypeAlias = (
+    StateDiffers | StepBlocked | StepFails | NoSuchMessage | ArgumentOutOfType | ArgumentsUnavailable
+)
 
 
 def describe_rejection(reason: RejectionReason) -> str:
@@ -54,9 +56,9 @@ def describe_rejection(reason: RejectionReason) -> str:
             return message
         case NoSuchMessage():
             return "no such message is in transit"
-        case NoSuchValue(value, kind):
+        case ArgumentOutOfType(value, kind):
             return f"{value} is not a value of {kind}"
-        case NoSuchArguments():
+        case ArgumentsUnavailable():
             return "the model does not allow these arguments in this state"
         case _:
             assert_never(reason)

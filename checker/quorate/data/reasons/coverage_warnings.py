@@ -42,18 +42,18 @@ def describe_warning(warning: CoverageWarning) -> str:
         case ConstantVariable(variable):
             return f"{variable} never changes"
         case EmptyQuantifier(condition, span):
-            return f"{_location(span)}{condition} always has an empty range"
+            return f"{_format_location(span)}{condition} always has an empty range"
         case Diagnostic():
-            return f"{_location(warning.span)}{warning.message}"
+            return f"{_format_location(warning.span)}{warning.message}"
         case _:
             assert_never(warning)
 
 
-def _location(span: Span | None) -> str:
+def _format_location(span: Span | None) -> str:
     return "" if span is None else f"{Path(span.path).name}:{span.line}: "
 
 
-def describe_coverage(kind: str, *, was_true: bool, was_false: bool) -> str | None:
+def describe_coverage_gap(kind: str, *, was_true: bool, was_false: bool) -> str | None:
     """Describe a condition's coverage gap, or return None if it has none.
 
     For a quantifier, `was_true` means that its range was ever nonempty, and `was_false` that it was evaluated.

@@ -21,8 +21,8 @@ class Interrupted:
 
 @dataclass(frozen=True)
 class LimitReached:
-    """A limit of `most` states, levels, seconds or bytes that was reached in the phase `at`: initial states, search,
-    building the transition graph for temporal properties, or `--audit`."""
+    """A limit of `most` states, BFS levels, seconds or bytes that stopped a check. `at` is the phase: initial states,
+    search, building the transition graph for temporal properties, or `--audit`."""
 
     limit: LimitKind
     most: float
@@ -36,7 +36,7 @@ class StateCountOverflow:
 
 @dataclass(frozen=True)
 class OutOfMemory:
-    """A failed allocation, with the system's message in `said`. `for_graph` means for the transition graph."""
+    """A failed allocation. `said` is the system's message; `for_graph` is True if the transition graph needed it."""
 
     said: str = ""
     for_graph: bool = False
@@ -81,7 +81,7 @@ SCENARIO_CONSTRAINT = "the_given_steps"
 
 @dataclass(frozen=True)
 class BoundsHit:
-    """Model bounds that pruned the states needed to decide a temporal property."""
+    """A temporal property is undecided because the model's bounds pruned states that it depends on."""
 
     conditions: tuple[str, ...]
 
@@ -108,7 +108,7 @@ class ScenarioUnfinished:
 
 
 class FailsOutsideScenario(Fieldless):
-    """A failure that blocked the search in executions that do not complete the scenario."""
+    """The search could not continue because of a failure in executions that do not complete the user's scenario."""
 
 
 class NeedsExhaustiveSearch(Fieldless):
@@ -126,7 +126,7 @@ class OnlySimulated:
 
 @dataclass(frozen=True)
 class SolverStopped:
-    """A bounded model check that stopped (`why`) after z3 had covered all executions of `depth` states."""
+    """A bounded model check that stopped early for the reason `why`, after covering executions of `depth` states."""
 
     why: InconclusiveReason
     depth: int

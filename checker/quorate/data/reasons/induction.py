@@ -4,7 +4,8 @@ from __future__ import annotations
 
 
 def describe_cti(name: str, reachable: bool | None, contradicts: tuple[str, ...]) -> str:
-    """Explain a CTI for `name`, given whether its first state is `reachable` and which invariants it `contradicts`."""
+    """Explain a counterexample to induction for the property `name`. `reachable` and `contradicts` say whether its
+    first state is reachable and which invariants that state violates."""
     invariants, verb = " and ".join(contradicts), "excludes" if len(contradicts) == 1 else "exclude"
     start = "The counterexample to induction starts in"
     match reachable:

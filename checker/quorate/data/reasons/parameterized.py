@@ -33,7 +33,7 @@ class LemmaUnproved:
 ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved
 
 
-def describe_gap(gap: ProofGap) -> str:
+def describe_proof_gap(gap: ProofGap) -> str:
     match gap:
         case InitiationUnproved(name, reason):
             return f"{name} in the initial states ({inconclusive.describe_reason(reason)})"
@@ -58,8 +58,9 @@ class NoLemmaBlocksCti:
 
 
 @dataclass(frozen=True)
-class NotGeneralized:
-    """A property proved only for the instance `model`. The general proof fails at `action`, or initially if empty."""
+class OnlyInstanceProved:
+    """A property proved for the instance `model`, but not for all parameter values. `action` names the failing
+    inductive step, and is empty if the base case fails."""
 
     property: str
     model: str
@@ -71,17 +72,17 @@ class LemmasTimedOut(Fieldless):
 
 
 class LemmasUnconfirmed(Fieldless):
-    """Inferred lemmas with which the confirming proof did not succeed in the remaining time."""
+    """Lemmas were inferred, but the final proof that uses them did not succeed in the remaining time."""
 
 
-InferenceFailure: TypeAlias = NoLemmaBlocksCti | NotGeneralized | LemmasTimedOut | LemmasUnconfirmed
+InferenceFailure: TypeAlias = NoLemmaBlocksCti | OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed
 
 
 def describe_failure(failure: InferenceFailure) -> str:
     match failure:
         case NoLemmaBlocksCti(name, action, _):
             return f"no candidate lemma excludes a state from which {action} violates {name}"
-        case NotGeneralized(name, model, action):
+        case OnlyInstanceProved(name, model, action):
             obligation = f"the inductive step for {action}" if action else "the base case"
             return f"{name} is proved for {model}, but the parameterized proof fails in {obligation}"
         case LemmasTimedOut():

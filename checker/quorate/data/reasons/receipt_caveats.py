@@ -1,4 +1,4 @@
-"""Caveats of a receipt: questions about a design that its checks did not examine."""
+"""Caveats in a receipt (a verification summary): aspects of a design that were not checked."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ class NoLivenessProperty(Fieldless):
 
 @dataclass(frozen=True)
 class LargerSizesUnchecked:
-    """The largest parameter values that were checked."""
+    """A caveat that the model was checked only up to these parameter values."""
 
     parameters: Mapping[str, object]
 
 
 @dataclass(frozen=True)
 class BeyondBoundsUnchecked:
-    """Bounds beyond which at most a few steps were explored."""
+    """A caveat that states more than a few steps beyond the model's bounds were not explored."""
 
     bounds: tuple[str, ...]
 
@@ -43,8 +43,8 @@ class DisabledActions:
 
 
 @dataclass(frozen=True)
-class KnownLimit:
-    """Parameter values at which the model declares a known violation, as the variant or limit `name`."""
+class DeclaredViolation:
+    """Parameter values at which the model is known to violate a property. `name` identifies the declaration."""
 
     broken: str
     parameters: Mapping[str, object]
@@ -53,14 +53,14 @@ class KnownLimit:
 
 @dataclass(frozen=True)
 class VacuousAtThisSize:
-    """Properties that could be violated only at larger parameter values."""
+    """Properties that are vacuously true at the checked parameter values, but could fail at larger ones."""
 
     properties: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class NoKillsInSample:
-    """Properties that killed none of the `tried` mutants, which were only a sample."""
+    """Properties that detected none of a sample of `tried` mutants of the model."""
 
     properties: tuple[str, ...]
     tried: int
@@ -76,7 +76,7 @@ ReceiptCaveat: TypeAlias = (
     | LargerSizesUnchecked
     | BeyondBoundsUnchecked
     | DisabledActions
-    | KnownLimit
+    | DeclaredViolation
     | VacuousAtThisSize
     | NoKillsInSample
     | NoConformanceTests
@@ -103,7 +103,7 @@ def describe_caveat(caveat: ReceiptCaveat) -> str:
             return f"states far beyond the bound{'s' * (len(bounds) > 1)} {join_names(bounds)}"
         case DisabledActions(actions):
             return f"{join_names(actions)}, which a parameter disables"
-        case KnownLimit(broken, parameters, name):
+        case DeclaredViolation(broken, parameters, name):
             return f"{_format_parameters(parameters)}, a known limit: {name} declares that {broken} fails there"
         case VacuousAtThisSize(properties):
             return f"{join_names(properties)}: vacuously true with these parameters"

@@ -50,8 +50,8 @@ class HiddenByBound:
 
 
 @dataclass(frozen=True)
-class ViolatedAtNextValue:
-    """An undeclared violation that appears when one parameter takes its next value."""
+class ViolatedAtLargerParameter:
+    """An unexpected violation that appears when one parameter is raised to its next value."""
 
     broken: str
     parameters: Mapping[str, object]
@@ -81,7 +81,7 @@ class KillsNoMutants:
 
 @dataclass(frozen=True)
 class MutationTimedOut:
-    """Properties that had killed none of `tried` mutants when time ran out."""
+    """Properties that had detected none of `tried` mutants when mutation testing ran out of time."""
 
     properties: tuple[str, ...]
     tried: int
@@ -100,7 +100,7 @@ class TestNotPassed:
 
 @dataclass(frozen=True)
 class NoMonitoredTests:
-    """Test files in which no test is monitored by a model."""
+    """Test files in which no test is checked for conformance with a model."""
 
     files: tuple[str, ...]
 
@@ -132,7 +132,7 @@ class ActionsNotExercised:
 
 @dataclass(frozen=True)
 class UnreportedActions:
-    """Actions that a property depends on, but that the adapter hides and the code never reported."""
+    """Actions that a property depends on, but that the code under test never reported and the adapter marks hidden."""
 
     actions: tuple[str, ...]
 
@@ -152,7 +152,7 @@ ReceiptFinding: TypeAlias = (
     | DeadActions
     | IneffectiveCode
     | HiddenByBound
-    | ViolatedAtNextValue
+    | ViolatedAtLargerParameter
     | NoFalsifiableProperty
     | TrueByDefinition
     | KillsNoMutants
@@ -166,7 +166,7 @@ STORED_KINDS: dict[type[ReceiptFinding], str] = {
     DeadActions: "DeadActions",
     IneffectiveCode: "Idle",
     HiddenByBound: "HiddenByBound",
-    ViolatedAtNextValue: "BrokenAt",
+    ViolatedAtLargerParameter: "BrokenAt",
     NoFalsifiableProperty: "NothingPromised",
     TrueByDefinition: "TrueByDefinition",
     KillsNoMutants: "NoticesNothing",
@@ -196,7 +196,7 @@ def describe_finding(finding: ReceiptFinding) -> str:
             return "the model has no property that a step could violate"
         case HiddenByBound(broken, bound):
             return f"{broken} fails just beyond the bound {bound}"
-        case ViolatedAtNextValue(broken, parameters):
+        case ViolatedAtLargerParameter(broken, parameters):
             values = join_names([f"{name}={value}" for name, value in parameters.items()])
             subject = {"assertions": "an assertion", "no fault": "a step"}.get(broken, broken)
             return f"{subject} fails with {values}"
@@ -238,7 +238,7 @@ def finding_hint(finding: ReceiptFinding) -> str | None:
             return "fix the action's require(...), or remove the action"
         case HiddenByBound():
             return "fix the design, or add a require(...) that states why the step cannot happen"
-        case ViolatedAtNextValue(broken, parameters):
+        case ViolatedAtLargerParameter(broken, parameters):
             values = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
             return (
                 "fix the design, or declare this as a known limit in the model: "

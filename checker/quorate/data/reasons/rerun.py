@@ -12,7 +12,7 @@ from quorate.data.reasons import conformance
 
 
 class NoMatchingStep(Fieldless):
-    """An unnamed step in the trace whose recorded state is not a successor of the current state."""
+    """A trace step without an action name, for which no step of the model leads to the recorded state."""
 
 
 @dataclass(frozen=True)
@@ -25,7 +25,7 @@ BlockedReason: TypeAlias = (
     | DroppedByConstraint
     | conformance.StepBlocked
     | conformance.NoSuchMessage
-    | conformance.NoSuchArguments
+    | conformance.ArgumentsUnavailable
 )
 
 
@@ -51,12 +51,12 @@ class PropertyHoldsNow:
 
 
 @dataclass(frozen=True)
-class FalseBeforeStep:
+class PropertyFalseBeforeStep:
     property: str
 
 
 @dataclass(frozen=True)
-class ReachableNow:
+class ConditionNowReachable:
     """A formerly unreachable condition that is now reachable from the last state."""
 
     property: str
@@ -89,7 +89,7 @@ class ViolatesNothing(Fieldless):
 
 
 @dataclass(frozen=True)
-class LoopIsOpen:
+class LassoNotClosed:
     """A lasso that no longer returns to its loop `state` (1-based), because these `variables` differ."""
 
     state: int
@@ -103,24 +103,24 @@ class LoopIsUnfair:
 
 ResolvedReason: TypeAlias = (
     PropertyHoldsNow
-    | FalseBeforeStep
-    | ReachableNow
+    | PropertyFalseBeforeStep
+    | ConditionNowReachable
     | NoLongerWitness
     | NoDeadlock
     | NoLongerFails
     | ViolatesNothing
-    | LoopIsOpen
+    | LassoNotClosed
     | LoopIsUnfair
 )
 
 
-def describe_resolved(reason: ResolvedReason) -> str:
+def describe_not_reproduced(reason: ResolvedReason) -> str:
     match reason:
         case PropertyHoldsNow(name, where):
             return f"{name} holds {where}"
-        case FalseBeforeStep(name):
+        case PropertyFalseBeforeStep(name):
             return f"{name} is already false before the step"
-        case ReachableNow(name):
+        case ConditionNowReachable(name):
             return f"{name} is reachable from the last state"
         case NoLongerWitness(name):
             return f"the last state no longer satisfies {name}"
@@ -130,7 +130,7 @@ def describe_resolved(reason: ResolvedReason) -> str:
             return f"{name} now evaluates without an error" if is_property else f"{name} no longer fails"
         case ViolatesNothing():
             return "the trace violates no property"
-        case LoopIsOpen(state, variables):
+        case LassoNotClosed(state, variables):
             return f"the loop no longer returns to state {state}: the last state differs in {', '.join(variables)}"
         case LoopIsUnfair(action):
             return f"the loop violates the fairness of {action}"
@@ -183,7 +183,7 @@ class UnknownTraceKind:
 
 @dataclass(frozen=True)
 class OnlyPrunedStep:
-    """A last state whose only enabled `action` is pruned by a bound."""
+    """The only `action` that is enabled in the trace's last state is pruned by a bound."""
 
     action: str
 

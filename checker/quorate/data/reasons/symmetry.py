@@ -16,23 +16,23 @@ class SymmetryDisabled(Fieldless):
 
 
 class ScenarioMayNameNodes(Fieldless):
-    """A search along a scenario, whose steps may name specific nodes."""
+    """The search follows a user's scenario, which can break symmetry by naming specific nodes."""
 
 
 @dataclass(frozen=True)
 class HasTemporalProperties:
-    """Temporal properties, for which a cycle of representatives need not be a cycle of concrete states."""
+    """The model has temporal properties, and a cycle in the symmetry-reduced graph need not be a real cycle."""
 
     properties: tuple[str, ...]
 
 
 class AuditNeedsAllStates(Fieldless):
-    """An audit, which rechecks concrete states rather than representatives."""
+    """The `--audit` cross-check needs every state, not just one representative per orbit."""
 
 
 @dataclass(frozen=True)
 class SearchIsSmall:
-    """A state space below the `least` states at which symmetry reduction pays off."""
+    """The state space has fewer than `least` states, too few for symmetry reduction to pay off."""
 
     least: int
 
@@ -53,7 +53,7 @@ class TooManyNodes(Fieldless):
 
 
 class TooManyTiedNodes(Fieldless):
-    """A state in which more than eight nodes share a signature but are not interchangeable."""
+    """A state is too costly to canonicalize: over eight nodes have equal signatures without being interchangeable."""
 
 
 # -- the model is not symmetric
@@ -126,12 +126,12 @@ def describe_reason(reason: NoSymmetryReason) -> str:
         case AsymmetricInitialStates(nodes):
             return f"the initial states are not symmetric in {join_names(nodes)}"
         case AsymmetricModel(breaks):
-            return "; ".join(map(_describe_break, breaks))
+            return "; ".join(map(_describe_symmetry_break, breaks))
         case _:
             assert_never(reason)
 
 
-def _describe_break(asymmetry: SymmetryBreak) -> str:
+def _describe_symmetry_break(asymmetry: SymmetryBreak) -> str:
     part, node = asymmetry.part, asymmetry.node
     match asymmetry.how:
         case "names one":

@@ -14,8 +14,8 @@ MAX_LISTED_NAMES = 3
 
 @dataclass(frozen=True)
 class HoldsBeforeCutoff:
-    """A temporal property that every execution satisfies before the search was cut off, either by the model bounds in
-    `conditions` or for the reason `why`."""
+    """A note that a temporal property holds on the explored part of every execution. The search was cut off by the
+    model bounds in `conditions`, or for the reason `why`."""
 
     conditions: tuple[str, ...]
     why: inconclusive.InconclusiveReason | None
@@ -27,15 +27,15 @@ class RunIsStuck(Fieldless):
 
 @dataclass(frozen=True)
 class StarvedSteps:
-    """Steps or actions that are never taken although enabled in the last state, or in all or some states of the
-    loop."""
+    """Steps or actions that a counterexample never takes although they are enabled. `where` says when they are enabled:
+    in the last state, throughout the loop, or in part of it."""
 
     names: tuple[str, ...]
     where: Literal["at the end", "always", "again and again"]
 
 
 @dataclass(frozen=True)
-class FairnessHelps:
+class SuggestedFairness:
     """Additional fairness that would rule out every counterexample and lead to `verdict`. `changes` pairs each
     declaration with the actions that need it."""
 
@@ -43,7 +43,7 @@ class FairnessHelps:
     verdict: Literal["holds", "holds within bounds", "inconclusive"]
 
 
-class NoFairnessHelps(Fieldless):
+class FailsUnderAnyFairness(Fieldless):
     """A property that fails under any fairness assumption on the actions."""
 
 
@@ -67,7 +67,7 @@ class CtiExcludedBy:
 
 @dataclass(frozen=True)
 class InitialStateMismatch:
-    """An initial state whose variable `values` are not an initial state of the other `model`."""
+    """An initial state, with variable `values`, that is not initial in the `model` being compared against."""
 
     model: str
     values: tuple[tuple[str, str], ...]
@@ -75,7 +75,7 @@ class InitialStateMismatch:
 
 @dataclass(frozen=True)
 class TransitionMismatch:
-    """A last step that the other `model` does not allow. Each change is (variable, old value, new value)."""
+    """A final step that the `model` being compared against forbids. Each change is (variable, old, new)."""
 
     model: str
     changes: tuple[tuple[str, str, str], ...]
@@ -83,7 +83,7 @@ class TransitionMismatch:
 
 @dataclass(frozen=True)
 class FairnessMismatch:
-    """An execution that starves an action that is fair in the other `model`."""
+    """An execution that starves an action that the `model` being compared against declares fair."""
 
     model: str
     action: str
@@ -93,8 +93,8 @@ TraceNote: TypeAlias = (
     HoldsBeforeCutoff
     | RunIsStuck
     | StarvedSteps
-    | FairnessHelps
-    | NoFairnessHelps
+    | SuggestedFairness
+    | FailsUnderAnyFairness
     | UnrecoverableStates
     | ScenarioCanContinue
     | CtiExcludedBy
@@ -113,14 +113,14 @@ def describe_note(note: TraceNote) -> str:
             return "no step can change the last state"
         case StarvedSteps(names, where):
             return _describe_starved(names, where)
-        case FairnessHelps(changes, verdict):
+        case SuggestedFairness(changes, verdict):
             fairness = " and ".join(
                 f"{change} on {join_names(names)}" if names else change for change, names in changes
             )
             if verdict == "inconclusive":
                 return f"with {fairness} the check would be inconclusive, as executions leave the explored states"
             return f"with {fairness} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
-        case NoFairnessHelps():
+        case FailsUnderAnyFairness():
             return "no fairness assumption on the actions would rule out all such counterexamples"
         case UnrecoverableStates(states):
             others = "" if states == 1 else f" and from {states - 1:,} other{'s' if states > 2 else ''}"

@@ -40,7 +40,7 @@ class NotEncodable:
 
 
 class NumberMayOverflow(Fieldless):
-    """A step after which, according to z3, an integer may exceed the range of the compiled kernel."""
+    """A step in which z3 found that an integer may exceed the range that the compiled search supports."""
 
 
 class PossibleCti(Fieldless):
@@ -48,7 +48,7 @@ class PossibleCti(Fieldless):
 
 
 class OtherStepNotInductive(Fieldless):
-    """A query that was skipped because another step violates the property, or may violate it."""
+    """A solver query that was skipped because another action already violates the property, or may violate it."""
 
 
 class QuerySkipped(Fieldless):
@@ -64,7 +64,7 @@ class BaseCaseFails(Fieldless):
 
 
 class ReachableFailure(Fieldless):
-    """A reachable runtime error, which matters because induction covers only steps that succeed."""
+    """A reachable runtime error. It prevents a proof, because induction covers only steps that raise no error."""
 
 
 @dataclass(frozen=True)

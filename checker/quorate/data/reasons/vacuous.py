@@ -13,7 +13,7 @@ from quorate.data.fieldless import Fieldless
 
 @dataclass(frozen=True)
 class NeverReached:
-    """A `@reachable` property that no explored state satisfies. `within_bounds` means that bounds pruned states."""
+    """A `@reachable` property that no explored state satisfies. `within_bounds` is True if bounds pruned states."""
 
     within_bounds: bool
 
@@ -36,7 +36,7 @@ class ActionsProvedDead:
 
 
 class NoVerdicts(Fieldless):
-    """An empty set of verdicts to combine."""
+    """There were no property verdicts from which to derive an overall verdict."""
 
 
 class NoInitialState(Fieldless):

@@ -11,7 +11,7 @@ from quorate.language.database.live_locals import TransactionMethod
 from quorate.language.database.program_points import ProgramPoint, StepOperation
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
 from quorate.language.transform.continuations import Continuation, live_names
-from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter
+from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment
 
 FAILURES = {
     "unique": (("IntegrityError", "DatabaseError", "Exception"), "violates a unique constraint"),
@@ -62,35 +62,37 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
     def lower_rest(self, block: Continuation, *, has_queried: bool) -> list[ast.stmt]:
         """Emit `block` up to the next step. `has_queried` is True if this step already ran an SQL statement."""
         saved, self.has_queried = self.has_queried, has_queried
-        statements = self.lower_from(block)
+        statements = self.lower_step_from(block)
         self.has_queried = saved
         return statements
 
-    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> StepFragment:
         match node:
             case ast.Expr(value) | ast.Assign([ast.Name()], value) if (query := self.parser.parse(value)) is not None:
-                return Fragment(self.end_step(block, query, node), False)
+                return StepFragment(self.end_step(block, query, node), False)
             case ast.With():
                 inner, prologue = self.enter_atomic(node, block.skip(1))
-                return Fragment(prologue + self.lower_from(inner), False)
+                return StepFragment(prologue + self.lower_step_from(inner), False)
             case ast.Try():
-                return Fragment(self.lower_from(Continuation(tuple(node.body), "try", node, block.skip(1))), False)
+                return StepFragment(
+                    self.lower_step_from(Continuation(tuple(node.body), "try", node, block.skip(1))), False
+                )
             case ast.Raise():
-                return Fragment(self.emit_failure(block, _exception_name(node), node), False)
+                return StepFragment(self.emit_failure(block, _exception_name(node), node), False)
         is_visible = _is_visible(node, self.self_name)
         if self.has_queried and is_visible:
-            return Fragment(self.end_step(block, "step", node), False)
+            return StepFragment(self.end_step(block, "step", node), False)
         self.promote_annotated(node)
-        return Fragment([*map(self.lower_locals, self.add_titles(node) if is_visible else [node])], True)
+        return StepFragment([*map(self.lower_locals, self.add_titles(node) if is_visible else [node])], True)
 
     def lower_condition(self, test: ast.expr) -> ast.expr:
         translated: ast.expr = self.lower_locals(test)
         return translated
 
-    def lower_loop_head(self, loop: Continuation) -> Fragment:
+    def lower_loop_head(self, loop: Continuation) -> StepFragment:
         if loop.node in self.entered_loops:
             # An iteration without a query still ends the step, so that other clients can interleave.
-            return Fragment(self.end_step(dataclasses.replace(loop, body=()), "turn", loop.node), False)
+            return StepFragment(self.end_step(dataclasses.replace(loop, body=()), "turn", loop.node), False)
         return super().lower_loop_head(loop)
 
     def lower_loop_body(self, body: Continuation) -> list[ast.stmt]:
@@ -99,20 +101,20 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         self.entered_loops.pop()
         return statements
 
-    def leave_block(self, block: Continuation, jump: Jump | None) -> Fragment:
+    def emit_block_exit(self, block: Continuation, jump: Jump | None) -> StepFragment:
         """Release a savepoint, or end the step before the COMMIT of a transaction."""
         if block.kind != "transaction":
-            return Fragment(self.emit_savepoint("release", block) if block.kind == "savepoint" else [], True)
+            return StepFragment(self.emit_savepoint("release", block) if block.kind == "savepoint" else [], True)
         outer = block.outer
         assert outer is not None
         if jump is None:
-            return Fragment(self.end_step(block, "commit", block.node), False)
+            return StepFragment(self.end_step(block, "commit", block.node), False)
         if isinstance(jump, ast.Return) and outer.outer is None and not outer.body:
             # A return at the end of the method shares the block's own COMMIT step.
-            return Fragment(self.end_step(dataclasses.replace(block, body=()), "commit", block.node), False)
+            return StepFragment(self.end_step(dataclasses.replace(block, body=()), "commit", block.node), False)
         # The jump resumes after the COMMIT.
         rest = dataclasses.replace(outer, body=(jump,))
-        return Fragment(self.end_step(Continuation((), "transaction", block.node, rest), "commit", jump), False)
+        return StepFragment(self.end_step(Continuation((), "transaction", block.node, rest), "commit", jump), False)
 
     def enter_atomic(self, node: ast.With, rest: Continuation) -> tuple[Continuation, list[ast.stmt]]:
         """Return the block of a transaction or nested savepoint, and the statements that open it."""
@@ -162,7 +164,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
                             Continuation(tuple(handler.body), "branch", node, block.outer), has_queried=True
                         )
             block = block.outer
-        return code + self.finish()
+        return code + self.emit_method_exit()
 
     def emit_savepoint(self, verb: str, block: Continuation) -> list[ast.stmt]:
         """Emit the `save`, `release` or `roll_back_to` operation for the savepoint of `block`."""
@@ -188,7 +190,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
 
     # -- step boundaries
 
-    def finish(self) -> list[ast.stmt]:
+    def emit_method_exit(self) -> list[ast.stmt]:
         """Emit the end of the method: clear all locals and make the client idle."""
         return [*self.clear_dead(set()), *self.emit("self._doing[W] = self._Place.idle\nreturn", self.tree)]
 
@@ -214,7 +216,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
             self.points[key] = ProgramPoint(next(name for name in names if name not in taken), block, op, node)
         return self.points[key]
 
-    def has_boundary(self, node: ast.stmt) -> bool:
+    def has_step_boundary(self, node: ast.stmt) -> bool:
         """Return True if a statement contains a query, a `with`, a `try`, a `while` or a jump."""
         boundaries = ast.With | ast.Try | ast.Return | ast.Raise | ast.While | ast.Break | ast.Continue
         return any(

@@ -83,7 +83,7 @@ def _split_prologue(splitter: TransactionSplitter) -> tuple[list[ast.stmt], Cont
                 block = Continuation(tuple(node.body), "try", node, rest)
             case ast.While(ast.Constant(True)):
                 block = Continuation(tuple(node.body), "while", node, rest)
-            case _ if splitter.has_boundary(node):
+            case _ if splitter.has_step_boundary(node):
                 break
             case _:
                 splitter.promote_annotated(node)

@@ -10,7 +10,7 @@ from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
-from quorate.language.transform.text_templates import fill_lines
+from quorate.language.transform.text_templates import fill_placeholder_lines
 
 SNAPSHOT_READ = "self._TABLE_old[w][r].row if self._TABLE_old[w][r] is not None else "
 COMMIT = """
@@ -121,13 +121,17 @@ def helper_methods(
         return separator.join(source.replace("TABLE", name) for name in tables)
 
     commit, rollback, all_cleanup = "", "", ""
-    rollback_to = fill_lines(ROLLBACK_TO, UNLOCK="self._TABLE_lock[r] = None")
+    rollback_to = fill_placeholder_lines(ROLLBACK_TO, UNLOCK="self._TABLE_lock[r] = None")
     if traits.locks_scans:
-        rollback_to = innodb_locks.CLEAR_INSERTS + fill_lines(ROLLBACK_TO, UNLOCK=innodb_locks.UNLOCK_NEW)
+        rollback_to = innodb_locks.CLEAR_INSERTS + fill_placeholder_lines(ROLLBACK_TO, UNLOCK=innodb_locks.UNLOCK_NEW)
     if traits.is_serializable:
         commit = per_table(serializable.MARK_CONFLICTS)
         yield "_has_old", "w", f"return {per_table(serializable.HAS_OLD_VERSION, ' or ')}"
-        yield "_is_refused", "w", fill_lines(serializable.MUST_ABORT, ROWS=per_table(serializable.PIVOT_CHECK))
+        yield (
+            "_is_refused",
+            "w",
+            fill_placeholder_lines(serializable.MUST_ABORT, ROWS=per_table(serializable.PIVOT_CHECK)),
+        )
     for name, table in tables.items():
         own_write = "self._TABLE_new[r].row if self._TABLE_new[r] is not None and self._TABLE_lock[r] == w else "
         snapshot = SNAPSHOT_READ if traits.has_snapshots else ""
@@ -146,7 +150,7 @@ def helper_methods(
         # A client with a snapshot still waits for the old row.
         drop = f"if v not in self._snapshot:\n    {DROP_PENDING}" if traits.has_snapshots else DROP_PENDING
         drop = "pass" if traits.locks_scans else drop
-        commit += (fill_lines(COMMIT, CHANGED=outdate, KEEP=keep, LOSE=drop) + "\n").replace("TABLE", name)
+        commit += (fill_placeholder_lines(COMMIT, CHANGED=outdate, KEEP=keep, LOSE=drop) + "\n").replace("TABLE", name)
         release = "".join(RELEASE_SAVEPOINT.replace("savedN", f"saved{number}") for number in traits.savepoints)
         release += innodb_locks.CLEAR_INSERTS if traits.locks_scans else ""
         rollback += (release + ROLLBACK).replace("TABLE", name)

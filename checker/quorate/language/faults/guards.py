@@ -17,7 +17,7 @@ ENDPOINTS = ("src", "dst")
 
 
 def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tuple[str, ...]) -> NodeType:
-    """Return the node type that faults affect: the requested one, or else the only candidate."""
+    """Return the node type that can crash or be partitioned: the one requested, or else the only eligible one."""
     declared = {str(kind.name): kind for kind in node_types(example.types.values())}
     types = {name: kind for name, kind in declared.items() if not kind.is_party}
     if not {"crash", "partition"} & set(budgets):
@@ -32,7 +32,7 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
             raise ParameterError(f"{type(example).__name__} has no node type {name}", hint=hint)
     if not requested and "crash" in budgets:
         _reject_nodeless_processes(type(example), types, budgets["crash"])
-    candidates = list(requested) or _candidate_types(example, types)
+    candidates = list(requested) or _crashable_node_types(example, types)
     if len(candidates) != 1:
         fault = next(fault for fault in ("crash", "partition") if fault in budgets)
         alternatives = " or ".join(types[name].noun_phrase() for name in candidates)
@@ -46,7 +46,8 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
 
 
 def _reject_nodeless_processes(model: type[Model], types: Mapping[str, NodeType], budget: int) -> None:
-    """Reject crashes if no process belongs to a node: users mean to crash the processes, not the data they work on."""
+    """Raise UsageError if a model has processes but none runs on a node, because users mean to crash the processes, not
+    the data that they work on."""
     lone = {name: process for name, process in model._declarations(Process).items() if not process.arguments}
     if lone and len(lone) == len(model._declarations(Process)):
         alternative = f"; or name the node type: crash({next(iter(types))})={budget}" if types else ""
@@ -54,8 +55,9 @@ def _reject_nodeless_processes(model: type[Model], types: Mapping[str, NodeType]
         raise UsageError(message, hint=f"declare Worker = Node(1), and write @process(w=Worker){alternative}")
 
 
-def _candidate_types(example: Model, types: Mapping[str, NodeType]) -> list[str]:
-    """Return the node types that may fail: those with a process, else stateful actors, else actors, else all."""
+def _crashable_node_types(example: Model, types: Mapping[str, NodeType]) -> list[str]:
+    """Return the node types that may fail. Prefer types that run a process, then those that take steps and index a
+    variable, then those that take steps, and otherwise return all."""
     resolver, processes = example._resolver, example._declarations(Process).values()
     process_types = [resolver.type(kind) for process in processes for kind in process.arguments.values()]
     if process_types:
@@ -87,7 +89,7 @@ class FaultGuards:
         names = action.arg_names[action.message is not None :]
         nodes = [load(name) for name in names if action.arguments.get(name) == self.node_type]
         if action.message is None:
-            return self._local_guard(action, nodes)
+            return self._non_receive_guard(action, nodes)
         message = message or action.arg_names[0]
         guards = {str(kind.name): self._receive_guard(message, kind.fields, nodes) for kind in action.message.options}
         first, *others = guards.values()
@@ -100,7 +102,7 @@ class FaultGuards:
         )
         return [statement for branch in branches for statement in branch]
 
-    def _local_guard(self, action: Action, node_args: list[ast.expr]) -> list[ast.stmt]:
+    def _non_receive_guard(self, action: Action, node_args: list[ast.expr]) -> list[ast.stmt]:
         if not self.has_network:
             # In a model without a network, a step of two nodes represents their communication.
             return self._require_up(node_args[:2]) + self._require_connected(node_args[:2])
@@ -121,7 +123,7 @@ class FaultGuards:
         guard = self._require_up(receiver) + self._require_connected(sender + receiver)
         if "partition" in self.faults and len(sender + receiver) == 1 and self._involves_party(fields, node_args):
             for node in sender + addressee:
-                guard += templates.require_near_side.statements(NODE=node)
+                guard += templates.require_party_reachable.statements(NODE=node)
         return guard
 
     def _require_up(self, nodes: Sequence[ast.expr]) -> list[ast.stmt]:
@@ -135,7 +137,7 @@ class FaultGuards:
         return templates.require_same_side.statements(SENDER=nodes[0], RECEIVER=nodes[1])
 
     def _involves_party(self, fields: Mapping[str, Type], node_args: Sequence[ast.expr]) -> bool:
-        """Return True if the other endpoint of a message from or to a failing node is a party."""
+        """Return True if a message travels between a node that can fail and a singleton `Party`."""
         others = [kind for end in ENDPOINTS if (kind := fields.get(end)) is not None and kind != self.node_type]
         if others:
             return isinstance(others[0], NodeType) and others[0].is_party

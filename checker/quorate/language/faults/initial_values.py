@@ -54,7 +54,7 @@ class InitialValueWriter:
     def __init__(self, example: Model, module: GeneratedModule) -> None:
         self.example, self.module = example, module
 
-    def entry_expr(self, init: Any, kind: MapType, entry: ast.expr | None) -> ast.expr:
+    def map_entry_expr(self, init: Any, kind: MapType, entry: ast.expr | None) -> ast.expr:
         """Return the initial value shared by all entries of a map. `entry` is an expression for one of them.
 
         Raises InexpressibleError if the entries differ or the value has no expression.
@@ -107,7 +107,7 @@ class InitialValueWriter:
         raise InexpressibleError(f"its initial value {init} cannot be written in an action", "write durable=True")
 
     def _map_expr(self, init: Any, kind: MapType, lvalue: ast.expr | None) -> ast.expr:
-        value = self.entry_expr(init, kind, None if lvalue is None else subscript(lvalue, load("k")))
+        value = self.map_entry_expr(init, kind, None if lvalue is None else subscript(lvalue, load("k")))
         keys = self._declaration_of(kind.key_type)
         if keys is not None and not isinstance(keys, Party):
             return templates.uniform_map.expression(KEYS=load("self", str(kind.key_type.name)), VALUE=value)

@@ -23,7 +23,7 @@ from quorate.language.networks import Network
 from quorate.language.params import Expression, ScaledCapacity
 from quorate.language.timers import nested_declarations
 from quorate.language.transform import fault_templates as templates
-from quorate.language.transform.syntax import assign, fold, is_same_code, load, subscript
+from quorate.language.transform.syntax import assign, fold_op, is_same_code, load, subscript
 from quorate.language.types import MapType, NetworkType
 from quorate.language.wrappers import SubclassBuilder, action_parameters, call_inherited
 
@@ -133,7 +133,7 @@ class _FaultInjector:
     # -- members
 
     def _reserve_name(self, name: str) -> None:
-        """Reserve the name of a member. Raises UsageError if it is taken."""
+        """Reserve an attribute name in the generated subclass. Raise UsageError if it is already in use."""
         if self.base.lookup(name) is not None:
             message = f"{self.base.__name__} declares {name}, a name that fault injection needs"
             raise UsageError(message, hint="rename it in the model")
@@ -147,7 +147,8 @@ class _FaultInjector:
         self.subclass.members.append(assign(name, value))
 
     def _add_actions(self, definitions: list[ast.stmt], fault: str | None = None) -> list[str]:
-        """Add actions and return their names. Each is attributed to `fault`, which defaults to its own name."""
+        """Add actions to the subclass and return their names. Each is attributed to `fault`, or else to its own
+        name."""
         names = [definition.name for definition in definitions if isinstance(definition, ast.FunctionDef)]
         for name in names:
             self._reserve_name(name)
@@ -159,16 +160,17 @@ class _FaultInjector:
         event = {"crash": "nodes crash", "partition": "the network is parted"}.get(fault, f"a message suffers {fault}")
         doc = ast.Constant(f"how often {event} at most")
         self._declare(
-            BUDGET_PARAMS[fault], templates.budget.expression(DEFAULT=self.budgets[fault], MAXIMUM=MAX_BUDGET, DOC=doc)
+            BUDGET_PARAMS[fault],
+            templates.budget_param.expression(DEFAULT=self.budgets[fault], MAXIMUM=MAX_BUDGET, DOC=doc),
         )
-        self._declare(counter, templates.fault_counter.expression(BUDGET=BUDGET_PARAMS[fault]))
+        self._declare(counter, templates.declare_fault_counter.expression(BUDGET=BUDGET_PARAMS[fault]))
 
     # -- node faults
 
     def _add_crash(self) -> None:
         node, client = str(self.node_type.name), self._client_expr()
         self._declare_budget("crash", "crashed")
-        self._declare("down", templates.node_set.expression(NODE=node))
+        self._declare("down", templates.declare_node_set.expression(NODE=node))
         maps = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, MapType)}
         keys = {name: load("i") for name, kind in maps.items() if kind.key_type == self.node_type}
         if client is not None:
@@ -199,7 +201,7 @@ class _FaultInjector:
             raise UsageError(message, hint=f"write durable=True next to the init= of {name}")
         writer = InitialValueWriter(self.example, self.subclass.module)
         try:
-            value = writer.entry_expr(declared.init, kind, subscript(load("self", name), key))
+            value = writer.map_entry_expr(declared.init, kind, subscript(load("self", name), key))
         except InexpressibleError as error:
             reason, hint = error.args
             raise UsageError(f"a crash cannot reset {name}: {reason}", hint=hint) from None
@@ -207,24 +209,25 @@ class _FaultInjector:
 
     def _add_partition(self) -> None:
         self._declare_budget("partition", "parted")
-        self._declare("away", templates.node_set.expression(NODE=str(self.node_type.name)))
+        self._declare("away", templates.declare_node_set.expression(NODE=str(self.node_type.name)))
         self._add_actions(templates.partition.statements(NODE=str(self.node_type.name)))
 
     # -- network faults
 
     def _affected_networks(self, fault: str) -> Iterator[tuple[str, NetworkType, set[str]]]:
-        """Yield the networks that can lose or duplicate messages at some parameters, with the forms they may have."""
+        """Yield each network that can lose or duplicate messages at some parameter values, with the forms (bag or fifo)
+        in which it can."""
         networks = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, NetworkType)}
-        forms = {name: _possible_forms(self.example._declared[name]) - {"set"} for name in networks}
+        forms = {name: _possible_network_forms(self.example._declared[name]) - {"set"} for name in networks}
         affected = [message for name, kind in networks.items() if forms[name] for message in kind.messages]
         # Duplication would also copy a message from a set network into the other network.
         rivals = [m for kind in networks.values() for m in kind.messages] if fault == "duplication" else affected
         if not networks:
-            raise _inapplicable_error(self.base, fault, "it has no network")
+            raise _inapplicable_fault_error(self.base, fault, "it has no network")
         if not affected:
-            raise _inapplicable_error(self.base, fault, _SET_NETWORK_REASON)
+            raise _inapplicable_fault_error(self.base, fault, _SET_NETWORK_REASON)
         if any(rivals.count(message) > 1 for message in affected):
-            raise _inapplicable_error(self.base, fault, "several of its networks carry the same messages")
+            raise _inapplicable_fault_error(self.base, fault, "several of its networks carry the same messages")
         return ((name, kind, forms[name]) for name, kind in networks.items() if forms[name])
 
     def _add_loss(self) -> None:
@@ -262,7 +265,7 @@ class _FaultInjector:
         return f"room_of_{network}"
 
     def _emit_redelivery(self, action: Action, messages: list[str], network: str, capacity: str) -> list[ast.stmt]:
-        """Return the action that delivers the head of a queue to `action`, and enqueues it again."""
+        """Generate an action that passes a queue's first message to the handler `action` and then re-enqueues it."""
         message_param, *arguments = action_parameters(self.base, action)
         m = message_param if "m" in arguments else "m"
         declared = self.base.lookup(action.name)
@@ -271,11 +274,11 @@ class _FaultInjector:
         counts = [templates.backlog.expression(NETWORK=network, MESSAGE=name, M=m, OTHER=other) for name in messages]
         return templates.redeliver.statements(
             NAME=f"repeat_{action.name}",
-            MESSAGES=fold(ast.BitOr(), [load("Base", name) for name in messages]),
+            MESSAGES=fold_op(ast.BitOr(), [load("Base", name) for name in messages]),
             DOMAINS={name: load(bind(f"{name}_of_{action.name}", domain)) for name, domain in domains.items()},
             M=m,
             ARGUMENTS=tuple(arguments),
-            QUEUED=fold(ast.Add(), counts),
+            QUEUED=fold_op(ast.Add(), counts),
             CAPACITY=capacity,
             GUARD=self.guards.for_action(action, m),
             DELIVER=call_inherited.statements(ACTION=action.name, ARGUMENTS=(m, *arguments)),
@@ -286,11 +289,11 @@ class _FaultInjector:
 _SET_NETWORK_REASON = "its network keeps every message, which already models loss and duplication"
 
 
-def _inapplicable_error(model: type[Model], fault: str, reason: str) -> UsageError:
+def _inapplicable_fault_error(model: type[Model], fault: str, reason: str) -> UsageError:
     return UsageError(f"{fault} does not apply to {model.__name__}: {reason}")
 
 
-def _possible_forms(network: Declaration) -> set[str]:
+def _possible_network_forms(network: Declaration) -> set[str]:
     """Return the forms (set, bag, fifo) that a network can take, over all parameter values."""
     assert isinstance(network, Network)
     return {network.form, "fifo"} if isinstance(network.order, Expression) else {network.form}
@@ -305,7 +308,7 @@ def _value_types(declared: Declaration) -> Iterator[Declaration]:
 
 @dataclass(frozen=True)
 class _NetworkFormFilter:
-    """An action filter that keeps the fault actions whose network, in this instance, has a form listed in `needs`."""
+    """A filter that drops the fault actions that do not apply to their network's form (set, bag or fifo)."""
 
     fault: str
     needs: Mapping[str, tuple[str, set[str]]]
@@ -313,14 +316,14 @@ class _NetworkFormFilter:
     def __call__(self, model: Model, actions: tuple[Action, ...]) -> tuple[Action, ...]:
         forms = {name: kind.form for name, kind in model.variables.items() if isinstance(kind, NetworkType)}
         if set(forms.values()) == {"set"}:
-            raise _inapplicable_error(type(model), self.fault, _SET_NETWORK_REASON)
+            raise _inapplicable_fault_error(type(model), self.fault, _SET_NETWORK_REASON)
         excluded = {name for name, (network, allowed) in self.needs.items() if forms.get(network) not in allowed}
         return tuple(action for action in actions if action.name not in excluded)
 
 
 @dataclass(frozen=True)
 class _StaleResetCheck:
-    """A check that rejects a subclass which redeclares a variable reset by the inherited `crash` action."""
+    """A check that a subclass does not redeclare a variable that the inherited `crash` action resets."""
 
     base: type[Model]
     variables: tuple[str, ...]

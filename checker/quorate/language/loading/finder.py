@@ -51,7 +51,7 @@ def find_model(spec: str) -> type[Model]:
     if "." in target or name:
         # Search the current directory first, as `python -m` does.
         with SourceImporter(""):
-            model = _find_dotted(target, name)
+            model = _find_by_dotted_path(target, name)
         if model is not None:
             return model
     suggestion = did_you_mean(target, [*installed, *(file.stem for file in Path().glob("*.py"))])
@@ -159,7 +159,7 @@ def find_variants(model: type[Model]) -> list[type[Model]]:
 
 
 def _base_model(variant: type[Model]) -> type[Model] | None:
-    """Return the nearest base of a variant that is not a variant itself, or None if the class is not a variant."""
+    """Return a broken variant's nearest base class that is not a variant, or None if the class is not a variant."""
     from quorate.language.model import Model
 
     if variant.expected is None:
@@ -201,7 +201,7 @@ def find_local_module(name: str) -> Path | None:
     return next((file for file in files if os.path.isfile(file)), None)  # noqa: PTH113
 
 
-def _find_dotted(dotted: str, name: str) -> type[Model] | None:
+def _find_by_dotted_path(dotted: str, name: str) -> type[Model] | None:
     """Return the model at a dotted path, or None if the first component of the path is not a module."""
     parts = dotted.split(".")
     if not all(part.isidentifier() for part in parts) or not _module_exists(parts[0]):
@@ -228,7 +228,7 @@ def _module_exists(module: str) -> bool:
 
 
 def _models_in(module: ModuleType) -> list[type[Model]]:
-    """List the models that a module defines, in source order, or else those that it re-exports as a package."""
+    """List the models that a module defines, in source order. For a package with none, list its re-exported models."""
     visible = _visible_models(module)
     defined = [model for model in visible if model.__module__ == module.__name__]
     return defined or [model for model in visible if _is_in_package(sys.modules.get(model.__module__), module)]

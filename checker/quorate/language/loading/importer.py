@@ -49,11 +49,11 @@ class LoadedSource:
 
     def is_unchanged(self, name: str) -> bool:
         """Return True if the file still has this content."""
-        return (self.stamp is not None and self.stamp == _stamp(name)) or read_input_bytes(Path(name)) == self.text
+        return (self.stamp is not None and self.stamp == _file_stamp(name)) or read_input_bytes(Path(name)) == self.text
 
 
-def _stamp(filename: str) -> tuple[int, ...] | None:
-    """Return `stat` fields that change with a file, or None if it is so new that an edit could go unnoticed."""
+def _file_stamp(filename: str) -> tuple[int, ...] | None:
+    """Return `stat` fields for detecting edits to a file, or None if it changed too recently to rely on them."""
     try:
         stat = Path(filename).stat()
     except OSError:
@@ -153,7 +153,7 @@ class SourceImporter:
         sys.modules.update(self.hidden_modules)
 
     def _hide_conflicting_modules(self, folder: Path) -> None:
-        """Hide loaded user modules that have the name of a file in `folder` but come from somewhere else."""
+        """Hide already loaded user modules from other directories whose names clash with files in `folder`."""
         files = {entry.name.removesuffix(".py") for entry in folder.iterdir()}
         names = {*files, self.package.partition(".")[0]} - {*QUORATE_PACKAGES, "__main__"}
         for name, module in list(sys.modules.items()):
@@ -266,7 +266,7 @@ class SourceImporter:
             return
         source_path = _source_path(path)
         filename = str(module.__file__) if source_path == path else str(source_path)
-        stamp = _stamp(filename)
+        stamp = _file_stamp(filename)
         content = read_input_bytes(Path(filename))
         module.__file__ = filename
         linecache.cache.pop(filename, None)
@@ -315,7 +315,7 @@ class _UncachedLoader(SourceFileLoader):
     def get_code(self, fullname: str) -> Any:
         """Compile the current source without reading or writing cached bytecode."""
         path = self.get_filename(fullname)
-        stamp = _stamp(path)
+        stamp = _file_stamp(path)
         content = self.get_data(path)
         linecache.cache.pop(path, None)
         self.sources.files[path] = LoadedSource(self.resolved_path, content, stamp)
@@ -343,7 +343,7 @@ def _source_path(path: Path) -> Path:
 
 
 def _resolves_to(filename: str, path: Path) -> bool:
-    """Return True if `filename`, relative to the current directory, is the file that is read for `path`."""
+    """Return True if `filename`, relative to the current directory, is the source file of the module at `path`."""
     source_path = _source_path(path)
     # Most names are absolute paths, and resolving symlinks is slower than reading the file.
     return filename == str(source_path) or _resolve_path(Path(filename)) == source_path
@@ -374,7 +374,7 @@ def _find_loaded_module(path: Path) -> ModuleType | None:
 
 
 def _evict_stale_modules() -> None:
-    """Remove normally named modules whose source has changed from `sys.modules`, so that they are imported again."""
+    """Remove modules imported by name from `sys.modules` if their source changed, so that they are reloaded."""
     # Modules that are identified by path are checked when they are requested.
     named = [(name, module) for name, module in list(sys.modules.items()) if not name.startswith(MODULE_PREFIX)]
     records = {

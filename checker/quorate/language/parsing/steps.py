@@ -63,7 +63,7 @@ class _ValueParser:
         return self.tokens[self.position] if self.position < len(self.tokens) else ""
 
     def consume(self, *expected: str) -> str:
-        """Return the next token and advance. Raises ValueError at the end, or if it is not among any `expected`."""
+        """Consume and return the next token. Raise ValueError at the end, or if `expected` is given and excludes it."""
         token = self.peek()
         if not token or (expected and token not in expected):
             raise ValueError(f"unexpected {token or 'end of input'}")

@@ -30,7 +30,7 @@ def build_processes(model: type) -> None:
     diagnostics = list[Diagnostic]()
     for name, process in _collect_processes(model).items():
         diagnostics += _check_step_overrides(model, process)
-        if not _is_built(model, process):
+        if not _has_process_steps(model, process):
             try:
                 diagnostics += _ProcessBuilder(model, name, process).build()
             except TransformError as error:
@@ -39,9 +39,9 @@ def build_processes(model: type) -> None:
         raise load_error(model, diagnostics)
 
 
-def _is_built(model: type, process: Process) -> bool:
-    """Return True if a class already has the steps of a process, possibly wrapped. Steps are missing if the declaring
-    base is not a model, or if an override of the process removed them."""
+def _has_process_steps(model: type, process: Process) -> bool:
+    """Return True if a class already has the actions generated from a process, possibly wrapped. They are missing if
+    the process comes from a mixin that is not a model, or if an override removed them."""
     return any(getattr(model, step, None) is not None for step in process.steps)
 
 
@@ -56,10 +56,10 @@ def _collect_processes(model: type) -> dict[str, Process]:
     for name, (*overridden, declared) in declarations.items():
         value = getattr(model, name)
         if isinstance(value, FunctionType):
-            value = _redeclare(model, name, declared, value)
+            value = _copy_inherited_process(model, name, declared, value)
         elif value is declared and _overrides_domain(model, declared):
             _reject_lost_overrides(model, declared)
-            value = _redeclare(model, name, declared, declared.body)
+            value = _copy_inherited_process(model, name, declared, declared.body)
         for previous in [*overridden, declared]:
             if previous is not value:
                 _remove_steps(model, previous, value.steps if isinstance(value, Process) else {})
@@ -73,7 +73,7 @@ def _overrides_domain(model: type, process: Process) -> bool:
     return any(getattr(model, name, None) is not domain for name, domain in process.choice_domains.items())
 
 
-def _redeclare(model: type, name: str, declared: Process, body: FunctionType) -> Process:
+def _copy_inherited_process(model: type, name: str, declared: Process, body: FunctionType) -> Process:
     """Give a class its own copy of an inherited process, whose steps are yet to be built."""
     copy = declared.overridden_by(body)
     setattr(model, name, copy)
@@ -102,7 +102,7 @@ def _reject_lost_overrides(model: type, declared: Process) -> None:
 
 
 def _check_step_overrides(model: type, process: Process) -> Iterator[Diagnostic]:
-    """Yield a diagnostic for each method that replaces a step. One that calls `super()` only adds a guard."""
+    """Yield a diagnostic for each method that replaces a process step. One that calls `super()` only adds a guard."""
     for step in process.steps:
         method = vars(model).get(step)
         if isinstance(method, FunctionType) and "super" not in method.__code__.co_names:
@@ -177,7 +177,7 @@ class _ProcessBuilder:
         if received:
             decorator = functools.partial(receive, message := arguments.pop(received[0]))
             if index:
-                body[1:1] = self._dst_guards(point.node, received[0], message_types(message))
+                body[1:1] = self._recipient_guards(point.node, received[0], message_types(message))
         tree = templates.step.function(point.node, LABEL=point.label, PARAMETERS=parameters, BODY=body)
         self.process.steps[point.label] = compile_function(tree, self.process.body, self.namespace)
         decl: ActionDeclaration = decorator(**arguments)(self.process.steps[point.label])
@@ -186,8 +186,8 @@ class _ProcessBuilder:
             decl = dataclasses.replace(decl, fair=fair, fair_per=tuple(self.process.arguments), fair_as=self.name)
         setattr(self.model, point.label, decl)
 
-    def _dst_guards(self, origin: ast.stmt, message: str, kinds: tuple[Message, ...]) -> list[ast.stmt]:
-        """Return the guard that a received message is not addressed to another node of the process's type."""
+    def _recipient_guards(self, origin: ast.stmt, message: str, kinds: tuple[Message, ...]) -> list[ast.stmt]:
+        """Return the guards that keep a process from receiving messages addressed to another node of its type."""
         self_name, node = self.parameters
         addressed = [kind for kind in kinds if kind.fields.get("dst") is self.process.arguments[node]]
         if len(addressed) == len(kinds):

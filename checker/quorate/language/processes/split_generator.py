@@ -13,7 +13,7 @@ from quorate.language.processes.yield_points import YieldPoint, as_yield, parse_
 from quorate.language.transform import process_templates as templates
 from quorate.language.transform.continuations import Continuation
 from quorate.language.transform.errors import TransformError
-from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter, is_while_true
+from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment, is_while_true
 
 BOUNDARY_NODES = ast.Yield | ast.YieldFrom | ast.Return | ast.While
 LOOP_HINT = "begin the loop with a yield, so that other steps can interleave between iterations"
@@ -31,9 +31,9 @@ class GeneratorSplitter(MethodSplitter):
         self.can_terminate = False
         self.steps: dict[str, list[ast.stmt]] = {}
         body = Continuation(tuple(tree.body[ast.get_docstring(tree) is not None :]), "method", tree)
-        self.initial_label = self._split_entry(body)
+        self.initial_label = self._register_first_yield(body)
         while missing := [label for label in self.points if label not in self.steps]:
-            self.steps[missing[0]] = self.lower_from(self.points[missing[0]].rest)
+            self.steps[missing[0]] = self.lower_step_from(self.points[missing[0]].rest)
         if self.can_terminate and DONE in self.points:
             message = f"{DONE} is reserved for a process that has terminated"
             raise self.error("Q611", message, self.points[DONE].node, "choose another label")
@@ -41,7 +41,7 @@ class GeneratorSplitter(MethodSplitter):
     def error(self, code: str, message: str, node: ast.expr | ast.stmt, hint: str) -> TransformError:
         return TransformError(code, message, node, self.path, hint)
 
-    def _split_entry(self, body: Continuation) -> str:
+    def _register_first_yield(self, body: Continuation) -> str:
         """Check that the method starts with a `yield`, register that yield point, and return its label."""
         node: ast.stmt | None = next(iter(body.body), None)
         while isinstance(node, ast.While) and is_while_true(node):
@@ -50,22 +50,22 @@ class GeneratorSplitter(MethodSplitter):
             hint = "begin with a yield; put initial values in init="
             message = f"{self.tree.name} does not begin with a yield"
             raise self.error("Q612", message, node or self.tree, hint)
-        self.lower_from(body)
+        self.lower_step_from(body)
         return next(iter(self.points))
 
     # -- splitting
 
-    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> StepFragment:
         if as_yield(node) is not None:
-            return Fragment(self.lower_yield(node, block.skip(1)), False)
-        if self.has_boundary(node):
+            return StepFragment(self.lower_yield(node, block.skip(1)), False)
+        if self.has_step_boundary(node):
             raise self.unsupported_error(node)
-        return Fragment([node], True)
+        return StepFragment([node], True)
 
-    def has_boundary(self, node: ast.stmt) -> bool:
+    def has_step_boundary(self, node: ast.stmt) -> bool:
         return any(isinstance(child, BOUNDARY_NODES) for child in ast.walk(node)) or _exits_outer_loop(node)
 
-    def finish(self) -> list[ast.stmt]:
+    def emit_method_exit(self) -> list[ast.stmt]:
         self.can_terminate = True
         return self.emit_suspend(DONE, self.tree.body[-1])
 
@@ -74,7 +74,7 @@ class GeneratorSplitter(MethodSplitter):
             raise self.unsupported_error(ast.Expr(test))
         return test
 
-    def lower_loop_head(self, loop: Continuation) -> Fragment:
+    def lower_loop_head(self, loop: Continuation) -> StepFragment:
         if as_yield(loop.node.body[0]) is None:
             msg = "a step would run from one iteration of this loop into the next"
             raise self.error("Q612", msg, loop.node, LOOP_HINT)
@@ -99,7 +99,7 @@ class GeneratorSplitter(MethodSplitter):
         return templates.suspend_at.statements(node, LOCATION=self.pc_expr(node), PLACE=label_variable(label))
 
     def pc_expr(self, origin: ast.stmt) -> ast.expr:
-        """Return the expression for the program counter, attributed to a statement."""
+        """Return the AST of the program counter, with the source position of the given statement."""
         self_name, *node = (parameter.arg for parameter in self.tree.args.args)
         if node:
             return templates.node_pc.expression(origin, SELF=self_name, PROCESS=self.name, NODE=node[0])

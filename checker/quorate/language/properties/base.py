@@ -83,7 +83,7 @@ class Property:
 
     @functools.cached_property
     def of_runs(self) -> Formula:
-        """The LTL formula of a temporal property, with shorthands expanded."""
+        """The temporal property as an LTL formula, with shorthands such as `leads_to` expanded."""
         if self.formula is not None:
             return self.formula
         formula = Formula("is", (self.predicate,))
@@ -109,7 +109,7 @@ class Property:
         return replace(self.with_conditions(bound), given=name, each=())
 
     def with_conditions(self, others: Mapping[Predicate, Predicate]) -> Property:
-        """Return a copy in which each predicate that is a key of `others` is replaced by its value."""
+        """Return a copy of the property with its predicates replaced according to the mapping `others`."""
         formula = None if self.formula is None else self.formula.with_conditions(others)
         return replace(self, predicate=others.get(self.predicate, self.predicate), formula=formula)
 

@@ -52,7 +52,7 @@ class Formula:
 
 
 @dataclass(frozen=True)
-class LassoValuation:
+class LassoEvaluator:
     """An LTL evaluator for a lasso of `size` states, whose last state leads back to the position `loop`."""
 
     atom_values: Mapping[Predicate, Sequence[bool]]
@@ -73,11 +73,11 @@ class LassoValuation:
             case "eventually":
                 return [any(parts[0][min(position, self.loop) :]) for position in range(self.size)]
             case "until":
-                return self._until(*parts)
+                return self._evaluate_until(*parts)
             case connective:
                 return _apply_connective(connective, parts)
 
-    def _until(self, left: list[Truth], right: list[Truth]) -> list[Truth]:
+    def _evaluate_until(self, left: list[Truth], right: list[Truth]) -> list[Truth]:
         values: list[Truth] = [False] * self.size
         # Two passes, because an obligation at the end of the loop may be fulfilled at its start.
         for _ in range(2):
@@ -86,38 +86,38 @@ class LassoValuation:
                 values[position] = right[position] or (left[position] and after)
         return values
 
-    def blame(self, formula: Formula, *, at: int = 0, value: bool = False) -> tuple[Predicate, int]:
+    def blame_atom(self, formula: Formula, *, at: int = 0, value: bool = False) -> tuple[Predicate, int]:
         """Return an atom and a position that explain why `formula` has `value` at the position `at`."""
         if formula.operator == "is":
             return formula.parts[0], at
         first, *rest = formula.parts
         match formula.operator:
             case "not":
-                return self.blame(first, at=at, value=not value)
+                return self.blame_atom(first, at=at, value=not value)
             case "implies":
                 # Blame the conclusion, unless the implication holds because its premise is false.
                 is_premise = value and not self._values(first)[at]
-                return self.blame(first, at=at) if is_premise else self.blame(rest[0], at=at, value=value)
+                return self.blame_atom(first, at=at) if is_premise else self.blame_atom(rest[0], at=at, value=value)
             case "and" | "or":
                 parts = [part for part in formula.parts if self._values(part)[at] is value]
-                return self.blame(parts[-1], at=at, value=value)
+                return self.blame_atom(parts[-1], at=at, value=value)
             case "until" if not value:
                 left, right = (self._values(part) for part in formula.parts)
                 broken = next((i for i in self._positions_from(at) if not left[i] and not right[i]), None)
-                return self.blame(rest[0], at=self.loop) if broken is None else self.blame(first, at=broken)
+                return self.blame_atom(rest[0], at=self.loop) if broken is None else self.blame_atom(first, at=broken)
         goal = formula.parts[-1]
         if (formula.operator == "always") is value:
             # The operand has this value at every remaining position, so point to the loop.
-            return self.blame(goal, at=self.loop, value=value)
+            return self.blame_atom(goal, at=self.loop, value=value)
         values = self._values(goal)
-        return self.blame(goal, at=next(i for i in self._positions_from(at) if values[i] is value), value=value)
+        return self.blame_atom(goal, at=next(i for i in self._positions_from(at) if values[i] is value), value=value)
 
     def _positions_from(self, at: int) -> list[int]:
         """Return each position reachable from `at` once, in execution order."""
         return [*range(at, self.size), *range(self.loop, at)]
 
 
-def is_refuted(formula: Formula, atom_values: Mapping[Predicate, Sequence[bool]], size: int) -> bool:
+def is_refuted_by_prefix(formula: Formula, atom_values: Mapping[Predicate, Sequence[bool]], size: int) -> bool:
     """Return True if three-valued evaluation shows that no extension of a finite prefix satisfies `formula`."""
     return _evaluate_prefix(formula, atom_values, size)[0] is False
 

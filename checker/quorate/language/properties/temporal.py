@@ -18,7 +18,7 @@ from quorate.language.properties.ltl import Formula, Operator
 
 
 def _temporal_property(kind: str, operand: Any, each: dict[str, Any]) -> Any:
-    """Build a temporal property quantified over `each`, or a decorator that does so if `operand` is None."""
+    """Build a temporal property quantified over the arguments in `each`. Without an `operand`, return a decorator."""
     if operand is None:
         return lambda function: _quantify(Property(kind, function, is_decorator=True), each)
     if isinstance(operand, types.FunctionType) or kind not in LTL_SHORTHANDS:
@@ -31,7 +31,7 @@ def _temporal_property(kind: str, operand: Any, each: dict[str, Any]) -> Any:
 
 
 def _is_decorator_call(function: Any) -> bool:
-    """Return True if the user's call comes from the lines that define `function`, as a decorator's call does."""
+    """Return True if the caller is being applied to `function` with `@` syntax, judging by source lines."""
     frame, code = sys._getframe(3), getattr(function, "__code__", None)
     if code is None or code.co_name == "<lambda>" or frame.f_code.co_filename != code.co_filename:
         return False

@@ -82,7 +82,7 @@ def assigned_expressions(model: type) -> Iterator[tuple[str, ast.expr]]:
 
 
 def redefined_methods(model: type) -> Iterator[tuple[str, Span]]:
-    """Yield the name and span of each method that a later `def` overwrites without using it in a decorator."""
+    """Yield the name and span of each method that a later `def` replaces, unless that `def`'s decorator uses it."""
     path, body = _find_class_def(model) or ("", None)
     methods: dict[str, ast.FunctionDef] = {}
     for statement in body.body if body is not None else ():
@@ -96,7 +96,7 @@ def redefined_methods(model: type) -> Iterator[tuple[str, Span]]:
 
 
 def find_redefined_class(model: type) -> Span | None:
-    """Return the span of an unused earlier class in the model's file that a class of the same name overwrites."""
+    """Return the span of an unused class in the model's file that a later class of the same name replaces."""
     path, body = _find_class_def(model) or ("", None)
     earlier = None
     for statement in parse_file(path).tree.body if body is not None else ():
@@ -147,7 +147,7 @@ def _find_class_def(model: type) -> tuple[str, ast.ClassDef] | None:
 
 
 def _class_source_path(model: type) -> str | None:
-    """Return the file that defines a class. Its methods are tried first, because only they identify a notebook cell."""
+    """Return the file that defines a class, preferring its methods' file name, which also identifies notebook cells."""
     declared = vars(model).values()
     methods = (getattr(member, "body", None) or getattr(member, "predicate", None) or member for member in declared)
     codes = (member.__code__ for member in methods if isinstance(member, types.FunctionType))

@@ -10,7 +10,7 @@ from typing import Any, Literal
 
 @dataclass(frozen=True, eq=False)
 class Continuation:
-    """The remaining statements of a block, followed by the `outer` continuation. `node` is the block's statement."""
+    """The code that remains to run: the rest of a block of the statement `node`, then the `outer` continuation."""
 
     body: tuple[ast.stmt, ...]
     kind: Literal["method", "branch", "transaction", "savepoint", "try", "while"]

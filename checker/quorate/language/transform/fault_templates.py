@@ -20,19 +20,19 @@ GLOBALS |= {"require": require, "within": within}
 
 
 @template
-def budget(DEFAULT: int, MAXIMUM: int, DOC: str) -> Any:
+def budget_param(DEFAULT: int, MAXIMUM: int, DOC: str) -> Any:
     """Declare the parameter that limits how often a fault occurs."""
     return Param(DEFAULT, minimum=0, maximum=MAXIMUM, doc=DOC)
 
 
 @template
-def fault_counter(BUDGET: Param) -> Any:
+def declare_fault_counter(BUDGET: Param) -> Any:
     """Declare the variable that counts the occurrences of a fault."""
     return Int(0, BUDGET, init=0)
 
 
 @template
-def node_set(Base: Any) -> Any:
+def declare_node_set(Base: Any) -> Any:
     """Declare the variable for the nodes that are down, or on the far side of a partition."""
     return Set(Base.NODE, init=set())
 
@@ -160,7 +160,7 @@ def require_same_side(self: Any, SENDER: Any, RECEIVER: Any) -> None:
 
 
 @template
-def require_near_side(self: Any, NODE: Any) -> None:
+def require_party_reachable(self: Any, NODE: Any) -> None:
     """Require that no partition separates a node from the parties, which are never `away`."""
     require(NODE not in self.away)
 

@@ -23,7 +23,7 @@ class GeneratedModule:
         self.title, self.names, self.path = title, dict(names), ""
 
     def bind(self, name: str, value: Any) -> str:
-        """Make a value available to the generated code, and return its name: `name`, or a variant if that is taken."""
+        """Add a value to the generated module's globals under a unique form of `name`, and return that name."""
         while self.names.setdefault(name, value) is not value:
             name += "_"
         return name
@@ -42,7 +42,7 @@ def unparse_definitions(definitions: Sequence[ast.stmt]) -> str:
 
 
 class _ParenthesisFixer(ast.NodeTransformer):
-    """A pass that pre-renders expressions for which `ast.unparse` would add or omit parentheses."""
+    """An AST pass that pre-renders the expressions for which `ast.unparse` would add or omit parentheses."""
 
     def visit(self, node: ast.AST) -> ast.AST:
         self.generic_visit(node)

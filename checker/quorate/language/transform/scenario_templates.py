@@ -26,7 +26,7 @@ def declare_progress(ALL_BITS: int) -> None:
 
 
 @template
-def declare_history() -> None:
+def declare_witness_flag() -> None:
     """Declare the flag that records whether an earlier state violated, or reached, the watched property."""
     MET = Bool(init=False)
 
@@ -35,26 +35,26 @@ def declare_history() -> None:
 
 
 @template
-def stay_in_gaps(self: Any, GAPS: int) -> None:
+def keep_wildcard_positions(self: Any, GAPS: int) -> None:
     """Keep the positions that are at a `...`, which matches any step."""
     NEXT = self.PROGRESS & GAPS
 
 
 @template
-def is_at(self: Any, POSITION: int) -> Any:
+def is_at_position(self: Any, POSITION: int) -> Any:
     """Test whether the run may be at a position."""
     return (self.PROGRESS & POSITION) != 0
 
 
 @template
-def advance(MATCHES: bool, NEXT: int, FOLLOWING: int) -> None:
+def advance_position(MATCHES: bool, NEXT: int, FOLLOWING: int) -> None:
     """Move to the following position if the step matches the one that the scenario lists."""
     if MATCHES:
         NEXT |= FOLLOWING
 
 
 @template
-def drop_before_gap(NEXT: int, GAP: int, FROM_GAP: int) -> None:
+def drop_subsumed_positions(NEXT: int, GAP: int, FROM_GAP: int) -> None:
     """Drop the positions before a `...` that the run has reached, because the gap subsumes them."""
     if (NEXT & GAP) != 0:
         NEXT &= FROM_GAP
@@ -68,7 +68,7 @@ def commit_progress(self: Any, NEXT: int) -> None:
 
 
 @template
-def record_history(self: Any, VALUE: bool) -> None:
+def update_witness_flag(self: Any, VALUE: bool) -> None:
     """Record whether the watched property was violated, or reached, up to the state before the step."""
     self.MET = VALUE
 
@@ -85,7 +85,7 @@ def reached_position(POSITION: int) -> None:
 
 
 @template
-def unfinished(END: int) -> None:
+def scenario_unfinished(END: int) -> None:
     """Define a predicate that holds until the run has completed the scenario."""
 
     def NAME(self: Any) -> Any:

@@ -17,8 +17,8 @@ Node = TypeVar("Node", bound=ast.AST)
 Jump = ast.Return | ast.Break | ast.Continue
 
 
-class Fragment(NamedTuple):
-    """Generated statements of a step, with a flag that is True if some path reaches their end."""
+class StepFragment(NamedTuple):
+    """Generated statements of a step. `falls_through` is True if control can run past the last one."""
 
     statements: list[ast.stmt]
     falls_through: bool
@@ -31,86 +31,86 @@ class MethodSplitter(ABC):
     """True if the branches of an `if` share the code after it; otherwise each branch gets its own copy."""
 
     @abstractmethod
-    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> StepFragment:
         """Translate the first statement of `block`, unless it is control flow that the base class handles."""
 
     @abstractmethod
-    def has_boundary(self, node: ast.stmt) -> bool:
-        """Return True if a step may end inside a statement, or jump out of it."""
+    def has_step_boundary(self, node: ast.stmt) -> bool:
+        """Return True if a statement contains the end of an atomic step, such as a `yield`, or a jump out of it."""
 
     @abstractmethod
-    def finish(self) -> list[ast.stmt]:
+    def emit_method_exit(self) -> list[ast.stmt]:
         """Return the statements that end the method."""
 
     def lower_condition(self, test: ast.expr) -> ast.expr:
         """Translate the condition of an `if` or `while`."""
         return test
 
-    def leave_block(self, block: Continuation, jump: Jump | None) -> Fragment:
+    def emit_block_exit(self, block: Continuation, jump: Jump | None) -> StepFragment:
         """Return the statements that run when control leaves a block, at its end or by a jump."""
-        return Fragment([], True)
+        return StepFragment([], True)
 
-    def lower_from(self, block: Continuation | None) -> list[ast.stmt]:
-        """Return the statements from the start of `block` up to the next boundary on every path."""
+    def lower_step_from(self, block: Continuation | None) -> list[ast.stmt]:
+        """Translate the code from the start of `block` to the end of the current atomic step, along every path."""
         if block is None:
-            return self.finish()
+            return self.emit_method_exit()
         statements, falls_through = self._lower_block(block)
-        return [*statements, *self.lower_from(block.outer)] if falls_through else statements
+        return [*statements, *self.lower_step_from(block.outer)] if falls_through else statements
 
-    def lower_loop_head(self, loop: Continuation) -> Fragment:
+    def lower_loop_head(self, loop: Continuation) -> StepFragment:
         """Emit the test of a `while`, followed by its body or its `else` block."""
         node: ast.While = loop.node
         body = self.lower_loop_body(Continuation(tuple(node.body), "while", node, loop.outer))
         if is_while_true(node):
-            return Fragment(body, False)
-        after, falls_through = self._lower_arm(Continuation(tuple(node.orelse), "branch", node, loop.outer))
+            return StepFragment(body, False)
+        after, falls_through = self._lower_if_branch(Continuation(tuple(node.orelse), "branch", node, loop.outer))
         if self.joins_branches:
-            return Fragment([self._make_if(node, body, []), *after], falls_through)
-        return Fragment([self._make_if(node, body, after)], False)
+            return StepFragment([self._make_if(node, body, []), *after], falls_through)
+        return StepFragment([self._make_if(node, body, after)], False)
 
     def lower_loop_body(self, body: Continuation) -> list[ast.stmt]:
-        """Emit a new iteration of a `while`, up to the next boundary."""
-        return self.lower_from(body)
+        """Emit a new iteration of a `while`, up to the end of the current atomic step."""
+        return self.lower_step_from(body)
 
     def lower_jump(self, node: Jump, block: Continuation) -> list[ast.stmt]:
         """Emit the code that leaves the enclosing blocks and continues at the target of a jump."""
         statements: list[ast.stmt] = []
         while block.outer is not None and (isinstance(node, ast.Return) or block.kind != "while"):
-            cleanup = self.leave_block(block, node)
+            cleanup = self.emit_block_exit(block, node)
             statements += cleanup.statements
             if not cleanup.falls_through:
                 return statements
             block = block.outer
         if isinstance(node, ast.Return):
-            return statements + self.finish()
+            return statements + self.emit_method_exit()
         target = dataclasses.replace(block, body=()) if isinstance(node, ast.Continue) else block.outer
-        return statements + self.lower_from(target)
+        return statements + self.lower_step_from(target)
 
-    def _lower_block(self, block: Continuation) -> Fragment:
-        """Translate the remaining statements of one block, without its outer continuation."""
+    def _lower_block(self, block: Continuation) -> StepFragment:
+        """Translate the remaining statements of one block, but not the code that follows the block."""
         statements: list[ast.stmt] = []
         for index, node in enumerate(block.body):
-            fragment = self._lower_first(node, block.skip(index))
+            fragment = self._lower_first_statement(node, block.skip(index))
             statements += fragment.statements
             if not fragment.falls_through:
-                return Fragment(statements, False)
-        end = self.lower_loop_head(block) if block.kind == "while" else self.leave_block(block, None)
-        return Fragment(statements + end.statements, end.falls_through)
+                return StepFragment(statements, False)
+        end = self.lower_loop_head(block) if block.kind == "while" else self.emit_block_exit(block, None)
+        return StepFragment(statements + end.statements, end.falls_through)
 
-    def _lower_first(self, node: ast.stmt, block: Continuation) -> Fragment:
-        if isinstance(node, ast.If) and self.has_boundary(node):
+    def _lower_first_statement(self, node: ast.stmt, block: Continuation) -> StepFragment:
+        if isinstance(node, ast.If) and self.has_step_boundary(node):
             arms = (Continuation(tuple(arm), "branch", node, block.skip(1)) for arm in (node.body, node.orelse))
-            then, otherwise = map(self._lower_arm, arms)
+            then, otherwise = map(self._lower_if_branch, arms)
             branch = self._make_if(node, then.statements, otherwise.statements)
-            return Fragment([branch], then.falls_through or otherwise.falls_through)
+            return StepFragment([branch], then.falls_through or otherwise.falls_through)
         if isinstance(node, ast.While):
             return self.lower_loop_head(Continuation((), "while", node, block.skip(1)))
         if isinstance(node, Jump):
-            return Fragment(self.lower_jump(node, block), False)
+            return StepFragment(self.lower_jump(node, block), False)
         return self.lower_statement(node, block)
 
-    def _lower_arm(self, block: Continuation) -> Fragment:
-        return self._lower_block(block) if self.joins_branches else Fragment(self.lower_from(block), False)
+    def _lower_if_branch(self, block: Continuation) -> StepFragment:
+        return self._lower_block(block) if self.joins_branches else StepFragment(self.lower_step_from(block), False)
 
     def _make_if(self, node: ast.If | ast.While, then: list[ast.stmt], otherwise: list[ast.stmt]) -> ast.stmt:
         then = then or [ast.copy_location(ast.Pass(), node)]
@@ -120,7 +120,7 @@ class MethodSplitter(ABC):
 
 
 def source_node(node: Node) -> Node:
-    """Return the node of the model's source from which a node of a step was derived."""
+    """Return the AST node in the user's model from which a generated node was derived."""
     return getattr(node, "made_from", node)
 
 

@@ -29,7 +29,7 @@ _IDENTIFIER_FIELDS: dict[type, str] = {
 
 
 class TemplateError(TypeError):
-    """A template was instantiated with the wrong parts. This is a bug in Quorate, not in a model."""
+    """A code template received wrong values for its placeholders. This is a bug in Quorate, not in a model."""
 
 
 def substitute(
@@ -44,8 +44,8 @@ def substitute(
     return _Substitution(parts, origin, is_template).rewrite_list(nodes)
 
 
-def identifiers(node: ast.AST) -> set[str]:
-    """Return the identifiers in a tree that a part can replace."""
+def replaceable_identifiers(node: ast.AST) -> set[str]:
+    """Return the identifiers in a syntax tree that are in positions where a placeholder may appear."""
     fields = _IDENTIFIER_FIELDS | {ast.Name: "id"}
     return {getattr(child, fields[type(child)]) for child in ast.walk(node) if type(child) in fields} - {None}
 

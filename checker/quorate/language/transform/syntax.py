@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 
 
 def load(name: str, *attributes: str) -> ast.expr:
-    """Return `name.attribute...`."""
+    """Build the AST that reads a variable or a dotted name such as `self.term`."""
     return attribute(ast.Name(name, ast.Load()), *attributes)
 
 
 def attribute(value: ast.expr, *names: str) -> ast.expr:
-    """Return `value.name...`."""
+    """Build the AST of a chain of attribute accesses on `value`."""
     for name in names:
         value = ast.Attribute(value, name, ast.Load())
     return value
@@ -23,7 +23,7 @@ def subscript(value: ast.expr, key: ast.expr) -> ast.expr:
 
 
 def call(function: ast.expr, /, *arguments: ast.expr, **keywords: ast.expr) -> ast.expr:
-    """Return `function(arguments, keywords)`."""
+    """Build the AST of a call to `function` with positional and keyword arguments."""
     return ast.Call(function, list(arguments), [ast.keyword(name, value) for name, value in keywords.items()])
 
 
@@ -32,23 +32,23 @@ def assign(name: str, value: ast.expr) -> ast.stmt:
 
 
 def generator(element: ast.expr, loops: Iterable[tuple[str, ast.expr]]) -> ast.expr:
-    """Return `(element for name in iterable ...)`."""
+    """Build the AST of a generator expression with one or more `for` clauses."""
     clauses = [ast.comprehension(ast.Name(name, ast.Store()), iterable, [], 0) for name, iterable in loops]
     return ast.GeneratorExp(element, clauses)
 
 
 def conjunction(operands: Sequence[ast.expr]) -> ast.expr:
-    """Return `a and b and ...`, which is `True` without operands."""
+    """Build the AST of `a and b and ...`, or of `True` if there are no operands."""
     return _bool_op(ast.And(), operands) if operands else ast.Constant(True)
 
 
 def disjunction(operands: Sequence[ast.expr]) -> ast.expr:
-    """Return `a or b or ...`, which is `False` without operands."""
+    """Build the AST of `a or b or ...`, or of `False` if there are no operands."""
     return _bool_op(ast.Or(), operands) if operands else ast.Constant(False)
 
 
-def fold(operator: ast.operator, operands: Sequence[ast.expr]) -> ast.expr:
-    """Return one or more operands joined by a left-associative operator."""
+def fold_op(operator: ast.operator, operands: Sequence[ast.expr]) -> ast.expr:
+    """Build the AST that joins one or more operands with a left-associative operator."""
     result, *rest = operands
     for operand in rest:
         result = ast.BinOp(result, operator, operand)

@@ -19,7 +19,7 @@ from collections.abc import Callable
 from typing import Any, TypeAlias
 
 from quorate.language.source.parse_cache import find_function_def
-from quorate.language.transform.substitution import Part, TemplateError, identifiers, substitute
+from quorate.language.transform.substitution import Part, TemplateError, replaceable_identifiers, substitute
 
 Block: TypeAlias = Callable[[], None]
 """The annotation of a statement placeholder, which a template body writes as `BODY()`."""
@@ -70,7 +70,7 @@ class Template:
 
     @functools.cached_property
     def _placeholders(self) -> set[str]:
-        return {name for statement in self._body for name in identifiers(statement) if name.isupper()}
+        return {name for statement in self._body for name in replaceable_identifiers(statement) if name.isupper()}
 
 
 def template(function: Callable[..., Any]) -> Template:

@@ -34,8 +34,8 @@ def replace_variables(node: ast.expr, parts: Mapping[str, ast.expr]) -> ast.expr
     return result
 
 
-def fill_lines(template: str, **parts: str) -> str:
-    """Replace each placeholder line with its part, equally indented. An empty part drops the line."""
+def fill_placeholder_lines(template: str, **parts: str) -> str:
+    """Replace each placeholder line with the given text at the same indentation, or delete it if that is empty."""
     lines = []
     for line in template.splitlines():
         part = parts.get(line.strip())

@@ -122,7 +122,7 @@ class Type:
         """Convert an `init=` argument to a canonical value."""
         return self.check(value)
 
-    def unset(self) -> Any:
+    def uninitialized_value(self) -> Any:
         """Return the placeholder for `init=...`: `UNSET`, or a map or record whose components are unset."""
         return UNSET
 
@@ -216,7 +216,7 @@ class Compound:
         self._type, self._items, self._place = kind, items, path
 
     def component(self, key: Any) -> Any:
-        """Return the component at `key` without attaching a location to it."""
+        """Return the component at `key` as a plain value, without a link to its location in the state."""
         raise NotImplementedError
 
     def with_component(self, key: Any, new: Any) -> Any:
@@ -224,7 +224,7 @@ class Compound:
         raise NotImplementedError
 
     def at(self, place: StatePath) -> Self:
-        """Return a copy whose mutators write through to `place`."""
+        """Return a copy of the value whose mutating methods update the state at the location `place`."""
         return type(self)(self._type, self._items, place)
 
     def __hash__(self) -> int:

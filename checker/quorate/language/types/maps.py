@@ -60,8 +60,8 @@ class MapType(Type):
             raise ModelFault("range", f"the map has no value for {missing[0]!r}")
         return MapValue(self, tuple(self.value_type.check(entries[key]) for key in self.key_type.values()))
 
-    def unset(self) -> MapValue:
-        return MapValue(self, (self.value_type.unset(),) * self.key_type.cardinality)
+    def uninitialized_value(self) -> MapValue:
+        return MapValue(self, (self.value_type.uninitialized_value(),) * self.key_type.cardinality)
 
     def initial(self, value: Any) -> MapValue:
         if not isinstance(value, Mapping):

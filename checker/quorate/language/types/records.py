@@ -52,8 +52,8 @@ class RecordType(Type):
             items.append(field.unrank(digit))
         return RecordValue(self, tuple(reversed(items)))
 
-    def unset(self) -> RecordValue:
-        return RecordValue(self, tuple(field.unset() for field in self.fields.values()))
+    def uninitialized_value(self) -> RecordValue:
+        return RecordValue(self, tuple(field.uninitialized_value() for field in self.fields.values()))
 
     def __call__(self, **fields: Any) -> RecordValue:
         check_field_names(self.name, self.fields, fields)
@@ -85,11 +85,11 @@ class RecordType(Type):
 
 
 class MessageType(RecordType):
-    """A record type tagged with its name: a union variant, or a message from its optional field `src` to `dst`."""
+    """A record type tagged with its name, used as a message or a union variant. `src` and `dst` fields are optional."""
 
     @property
     def options(self) -> tuple[MessageType, ...]:
-        """This type alone, so that it can be treated as a union with one variant."""
+        """A tuple of just this type, so that callers can treat it like a union with one variant."""
         return (self,)
 
     def to_data(self, value: Any) -> Any:
@@ -186,7 +186,7 @@ class UnionType(Type):
 
 
 class RecordProxyMeta(type):
-    """The metaclass of proxies for record and union types, since `case self.Ask(src=s):` requires a real class."""
+    """The metaclass of classes that wrap record and union types, because `match` patterns require real classes."""
 
     _kind: RecordType | UnionType
 

@@ -88,7 +88,7 @@ WIDE_INT = IntType(-(2**61), 2**61)
 
 
 class EndlessType(IntType):
-    """The unbounded integers, for proofs only. Engines that use machine words limit them to `WIDE_INT`."""
+    """The type of unbounded integers, used only in proofs. Compiled code limits them to the range `WIDE_INT`."""
 
     def __init__(self) -> None:
         super().__init__(WIDE_INT.lo, WIDE_INT.hi)
@@ -163,7 +163,7 @@ class EnumType(Type):
 
 
 class NodeType(Type):
-    """A type of `n` nodes, interchangeable if `symmetric`, printed as `prefix` plus a number (a party has none)."""
+    """A type of `n` nodes, interchangeable if `symmetric`. Each prints as `prefix` plus a number (none for a party)."""
 
     is_scalar = True
 

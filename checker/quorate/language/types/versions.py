@@ -33,12 +33,12 @@ class VersionType(IntType):
         self.slots, self.plus = slots, plus
 
     @property
-    def root(self) -> VersionType:
-        """The version type that allocates these values, without any offset."""
+    def base_version_type(self) -> VersionType:
+        """The underlying version type: `Ver` for both `Ver` and `Ver + 1`."""
         return self
 
     @property
-    def headroom(self) -> int:
+    def max_added_offset(self) -> int:
         """The largest offset that may still be added to a value."""
         return self.plus
 
@@ -58,18 +58,18 @@ class VersionType(IntType):
 
 
 class LaterType(VersionType):
-    """The type of versions with an offset of at most `more` added."""
+    """The type of a version plus a constant offset of at most `more`, written `Ver + 1` in a model."""
 
     def __init__(self, of: VersionType, offset: int) -> None:
         super().__init__(of.slots, of.plus)
         self.of, self.more = of, offset
 
     @property
-    def root(self) -> VersionType:
+    def base_version_type(self) -> VersionType:
         return self.of
 
     @property
-    def headroom(self) -> int:
+    def max_added_offset(self) -> int:
         return self.plus - self.more
 
     def key(self) -> tuple[Any, ...]:
@@ -80,7 +80,7 @@ class LaterType(VersionType):
 
 
 class GivenType(IntType):
-    """The type of a version counter: all versions ever allocated in Python, or the ranks up to the last if packed."""
+    """The type of the hidden counter of allocated versions. In a packed state it counts ranks instead of versions."""
 
     def __init__(self, of: VersionType) -> None:
         super().__init__(0, of.cardinality)
@@ -96,8 +96,8 @@ class GivenType(IntType):
         return int(value)
 
 
-def is_unobservable(kind: Type) -> bool:
-    """Return True for the counter of a version type without `plus`. With sums, a model can detect skipped versions."""
+def is_unobservable_counter(kind: Type) -> bool:
+    """Return True if a type is a version counter that cannot affect behavior, since its versions allow no sums."""
     return isinstance(kind, GivenType) and not kind.of.plus
 
 
@@ -105,17 +105,17 @@ def is_unobservable(kind: Type) -> bool:
 def version_types(kind: Type) -> frozenset[VersionType]:
     """Return the version types that occur anywhere in `kind`."""
     if isinstance(kind, VersionType):
-        return frozenset({kind.root})
+        return frozenset({kind.base_version_type})
     return frozenset(version for part in kind.parts for version in version_types(part))
 
 
 def iter_versions(kind: Type, value: Any, root: VersionType, *, sums: bool = False) -> Iterator[int]:
-    """Yield the `root` versions in `value`, possibly repeated. `sums` adds their possible sums."""
+    """Yield the versions of type `root` in `value`, possibly repeated. With `sums`, also add each allowed offset."""
     if value is None or value is UNSET or root not in version_types(kind):
         return
     match kind:
         case VersionType():
-            yield from range(value, value + (kind.headroom if sums else 0) + 1)
+            yield from range(value, value + (kind.max_added_offset if sums else 0) + 1)
         case NetworkType():
             yield from iter_versions(kind.contents, value, root, sums=sums)
         case OptionType():
@@ -163,7 +163,7 @@ def _item_types(kind: Type, value: Any) -> Iterable[Type]:
 
 
 def has_versions(types: Mapping[str, Type]) -> bool:
-    """Return True if the variables include versions. This relies on version counters coming last."""
+    """Return True if a model's variables contain versions. This assumes that version counters are listed last."""
     kinds: Any = types.values()
     return isinstance(next(reversed(kinds), None), GivenType)
 
@@ -171,13 +171,13 @@ def has_versions(types: Mapping[str, Type]) -> bool:
 def live_versions(
     types: Mapping[str, Type], values: tuple[Any, ...], root: VersionType, *, sums: bool = False
 ) -> set[int]:
-    """Return the set of `root` versions in a state. See `iter_versions` for `sums`."""
+    """Return the versions of the type `root` that a state holds. With `sums`, include their allowed offsets."""
     pairs = zip(types.values(), values, strict=True)
     return {version for kind, value in pairs for version in iter_versions(kind, value, root, sums=sums)}
 
 
 def assign_ranks(root: VersionType, used: set[int], allocated: int) -> tuple[dict[int, int], int]:
-    """Return the rank of each version in `used` (sums included) and the packed value of the counter `allocated`."""
+    """Return the rank of each version in `used`, which includes sums, and the counter `allocated` in packed form."""
     if root.plus and allocated:
         # A sum may equal a version that is allocated next, so its distance from the latest version matters.
         used = used | set(range(allocated - 1, allocated + root.plus))
@@ -197,7 +197,7 @@ def rank_versions(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[A
 
 
 def init_version_counters(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[Any, ...]:
-    """Set each counter just above the versions in use, for a state that no step produced."""
+    """Set each version counter to one more than the highest version in use, for a state that no step produced."""
     result = list(values)
     for index, counter in enumerate(types.values()):
         if isinstance(counter, GivenType):
@@ -205,8 +205,8 @@ def init_version_counters(types: Mapping[str, Type], values: tuple[Any, ...]) ->
     return tuple(result)
 
 
-def live_values(kind: Type, types: Mapping[str, Type], values: tuple[Any, ...]) -> Iterator[Any]:
-    """Yield, in order, the values of an argument type whose versions are all in use in the given state."""
+def live_arg_values(kind: Type, types: Mapping[str, Type], values: tuple[Any, ...]) -> Iterator[Any]:
+    """Yield, in order, the values of a type that contain only versions that the given state holds."""
     live = {root: sorted(live_versions(types, values, root)) for root in version_types(kind)}
     for value in kind.values():
         if all(rank < len(versions) for root, versions in live.items() for rank in iter_versions(kind, value, root)):

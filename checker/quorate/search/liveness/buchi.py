@@ -114,7 +114,7 @@ def _expand_tableau(terms: frozenset[NnfFormula]) -> frozenset[_TableauBranch]:
         pending, done, branch = todo.pop()
         if not pending:
             if not any(_negate_literal(literal) in branch.literals for literal in branch.literals):
-                leaves.add(branch._replace(next=_drop_implied(branch.next)))
+                leaves.add(branch._replace(next=_drop_implied_obligations(branch.next)))
             continue
         term, rest = pending[0], pending[1:]
         if term in done or term == TRUE:
@@ -146,7 +146,7 @@ def _expand_tableau(terms: frozenset[NnfFormula]) -> frozenset[_TableauBranch]:
 
 
 def _else_literals(first: NnfFormula) -> tuple[NnfFormula, ...]:
-    """Return the literals that the alternative to `first` may assume, which keeps the two branches disjoint."""
+    """Return the negation of `first` if it is a literal. Assuming it in the other tableau branch avoids overlap."""
     return (_negate_literal(first),) if first[0] == "state" else ()
 
 
@@ -154,7 +154,7 @@ def _subsumes(branch: _TableauBranch, other: _TableauBranch) -> bool:
     return all(a <= b for a, b in zip(branch, other, strict=True))
 
 
-def _drop_implied(terms: frozenset[NnfFormula]) -> frozenset[NnfFormula]:
+def _drop_implied_obligations(terms: frozenset[NnfFormula]) -> frozenset[NnfFormula]:
     """Remove the obligations that others imply: `always f` already requires f."""
     implied = {part for term in terms if term[0] == "release" and term[1] == FALSE for part in _conjuncts(term[2])}
     return terms - implied

@@ -91,7 +91,8 @@ def _label_digits(action: ir.ActionIR, names: tuple[str, ...] | list[str]) -> tu
 
 
 class EdgeEmitter(ActionEmitter):
-    """The emitter of `edges_K(job)`: action K's edges from the states `FIRST` .. `END`, with labels as origins."""
+    """A code generator for `edges_K(job)`, which lists the edges of action K from the states `FIRST` to `END`. It
+    stores their labels in place of origins."""
 
     def __init__(self, module: Module, kernel: Kernel, number: int, label: LabelRange, *, self_loops: bool) -> None:
         super().__init__(module, kernel.system, kernel.layout, number, kernel.coverage_plans[number], name="edges")
@@ -133,7 +134,7 @@ class EdgeEmitter(ActionEmitter):
 
 
 class EdgeKernel:
-    """Compiled code that lists a model's edges; with `loops`, also self-loops."""
+    """Compiled code that lists the edges of a model's state graph. Self-loops are included only if `loops` is set."""
 
     def __init__(self, kernel: Kernel, labels: tuple[LabelRange, ...], cache_dir: Path | None, *, loops: bool) -> None:
         self.labels = labels
@@ -193,7 +194,7 @@ def _emit_resolve(module: Module, words: int) -> None:
             b.store_at(hashes, position, emit_state_hash(b, load_state(b, successors, b.add(begin, position), words)))
         with b.for_range(0, b.add(count, i64(INDEX_AHEAD))) as ahead:
             with b.if_(b.icmp_signed("<", ahead, count)):
-                b.prefetch(slots.home_address(b.load_at(hashes, ahead)))
+                b.prefetch(slots.home_slot_address(b.load_at(hashes, ahead)))
             peeked = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
             with b.if_(b.icmp_unsigned("<", peeked, count)):
                 prefetch_state(slots, store, b.load_at(hashes, peeked), words)

@@ -79,7 +79,8 @@ class CycleQueryBuilder:
     def _query_without_product(
         self, buchi: BuchiAutomaton, values: Mapping[Formula, StateMask], starts: NDArray[np.intp]
     ) -> FairCycleQuery | None:
-        """Build a query on the graph itself; return None if a start state enables none of the looping transitions."""
+        """Build the query for a one-state automaton directly on the state graph. Return None if a start state enables
+        none of the automaton's looping transitions."""
         graph = self.graph
         inside, first = np.zeros(graph.state_count, bool), np.zeros(graph.state_count, bool)
         acceptance = np.zeros(graph.state_count, np.uint16) if buchi.acceptance_mask else None

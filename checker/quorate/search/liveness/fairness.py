@@ -82,11 +82,11 @@ class FairnessGroups:
             groups = first_group[name] + codes
             if rule.action is not None and rule.action.fair_filter is not None:
                 labels = range(label.base, label.base + label.size)
-                groups *= np.array([rule.action.is_fair(model, self.decode_label(i)[1]) for i in labels], np.int64)
+                groups *= np.array([rule.action.is_step_fair(model, self.decode_label(i)[1]) for i in labels], np.int64)
             self.group_of_label[label.base : label.base + label.size] = groups
 
     def _group_offsets(self, number: int, per: tuple[str, ...]) -> tuple[NDArray[np.int64], int]:
-        """Number an action's labels by the values of the arguments `per`; return the numbers and their count."""
+        """Group an action's edge labels by their `per` argument values. Return the group IDs and their count."""
         label, choices = self.label_ranges[number], self.system.actions[number].choices
         rest, digits = np.arange(label.size), dict[str, tuple[NDArray[np.int64], int]]()
         for position, size in reversed(label.digits):
@@ -116,7 +116,7 @@ class FairnessGroups:
 
 
 def stronger_constraints(constraint: FairnessConstraint, arguments: tuple[str, ...]) -> Iterator[FairnessConstraint]:
-    """Yield the constraints on an action that rank above `constraint`, weakest first."""
+    """Yield the fairness constraints to try after `constraint`: weak before strong, and coarse before per-argument."""
     subsets = [(), *((name,) for name in arguments)]
     if len(arguments) > 1:
         subsets.append(arguments)
@@ -130,7 +130,7 @@ class FairnessOracle:
     """A test of whether a property holds under given fairness constraints, with a limited budget."""
 
     def __init__(self, holds: Callable[[FairnessMap], bool], cost: int) -> None:
-        """Each call of `holds` is charged `cost` edge visits."""
+        """Wrap the test `holds`. Each call deducts `cost` from a budget that is measured in edge visits."""
         self.holds, self.cost, self.budget = holds, cost, MAX_EDGE_VISITS
 
     def __call__(self, constraints: FairnessMap) -> bool:

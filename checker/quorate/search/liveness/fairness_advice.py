@@ -16,7 +16,7 @@ FairnessEdits = tuple[tuple[str, tuple[str, ...]], ...]
 """Suggested declarations, each with the names of the methods that need it."""
 
 
-def suggest_edits(
+def suggest_fairness_edits(
     missing: FairnessMap, declared: FairnessMap, model: Model, holds: FairnessOracle
 ) -> FairnessEdits | None:
     """Return the declarations that add the missing fairness to a model, or None if they cannot be written."""
@@ -30,8 +30,8 @@ def suggest_edits(
 
     decorators: dict[str, list[str]] = {}
     added, others = [], []
-    for name, rule in _lift_to_methods(
-        missing, declared, _method_options(model, processes, transactions), holds
+    for name, rule in _merge_step_fairness(
+        missing, declared, _method_fairness_options(model, processes, transactions), holds
     ).items():
         if name in listed:
             others.append(f"{rule.format_list_entry(name)} in place of {name}'s entry in fairness")
@@ -53,7 +53,7 @@ MethodOptions = Mapping[str, Mapping[Strength, FairnessMap]]
 """For each process and transaction, the constraints that `fair="weak"` and `fair="strong"` put on its steps."""
 
 
-def _method_options(
+def _method_fairness_options(
     model: Model, processes: Mapping[str, Process], transactions: Mapping[str, tuple[str, str]]
 ) -> MethodOptions:
     actions = {action.name: action for action in model.actions}
@@ -71,10 +71,10 @@ def _method_options(
     return methods
 
 
-def _lift_to_methods(
+def _merge_step_fairness(
     missing: FairnessMap, declared: FairnessMap, methods: MethodOptions, holds: FairnessOracle
 ) -> FairnessMap:
-    """Replace constraints on single steps by one on their process or transaction, where that suffices."""
+    """Replace fairness on single steps with fairness on their process or transaction, where that suffices."""
     tried, result = dict(missing), dict(missing)
     for name, options in methods.items():
         strengths = {missing[step].fair for step in options["weak"] if step in missing}

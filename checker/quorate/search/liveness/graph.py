@@ -18,7 +18,7 @@ from quorate.search.batches import BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edges_codegen import NO_TARGET, EdgeKernel, assign_labels
-from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, GraphKernel, PendingFairness, StateMark
+from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
 
 ByteArray: TypeAlias = NDArray[np.uint8]
 StateIds: TypeAlias = NDArray[np.uint32]
@@ -129,8 +129,8 @@ class TransitionGraph:
         """Return the ids of packed states, all of which must be in the visited set."""
         ids, store = np.empty(len(rows), np.uint32), self.search.store
         origins, labels = np.zeros(len(rows), np.uint64), np.empty(len(rows), np.uint16)
-        outputs = addresses(ids, labels)
-        if self.resolve(store.states_address, *store.hash_index, *addresses(rows, origins), len(rows), *outputs):
+        outputs = array_addresses(ids, labels)
+        if self.resolve(store.states_address, *store.hash_index, *array_addresses(rows, origins), len(rows), *outputs):
             raise InternalError("a state is missing from the visited set", hint=BUG_REPORT_HINT)
         return ids
 
@@ -150,16 +150,16 @@ class TransitionGraph:
         np.copyto(self.scc_ids, EXCLUDED)
         self.scc_ids[inside] = 0
         order, path, cursors = (np.empty(self.state_count, np.uint32) for _ in range(3))
-        arrays = addresses(self.offsets, self.targets, self.scc_ids, order, path, cursors)
+        arrays = array_addresses(self.offsets, self.targets, self.scc_ids, order, path, cursors)
         return order[: self.code.find_sccs(*arrays, self.state_count)]
 
     @property
     def expanded_states(self) -> StateMask | slice:
-        """An index that selects the states that the search has expanded, whose edges are therefore known."""
+        """A NumPy index that selects the states whose outgoing edges the search has computed."""
         return slice(self.search.stats.expanded)
 
     @property
-    def must_leave(self) -> StateMask | None:
+    def no_stutter_states(self) -> StateMask | None:
         """The states in which an execution cannot stutter forever, or None if there are none."""
         return None
 
@@ -168,7 +168,7 @@ class TransitionGraph:
         """The label of stuttering edges, which no action uses."""
         return sum(label.size for label in self.label_ranges)
 
-    def model_states(self, states: NDArray[Any]) -> NDArray[Any]:
+    def to_state_ids(self, states: NDArray[Any]) -> NDArray[Any]:
         """Map nodes of this graph to the ids of their states in the search."""
         return states
 
@@ -186,15 +186,15 @@ class TransitionGraph:
         self.marks[:] = 0
         # Exclude unexpanded states, because their enabled actions are unknown.
         self.marks[self.expanded_states] = inside[self.expanded_states] * np.uint8(StateMark.INSIDE)
-        if self.must_leave is not None:
-            self.marks |= self.must_leave * np.uint8(StateMark.MUST_LEAVE)
+        if self.no_stutter_states is not None:
+            self.marks |= self.no_stutter_states * np.uint8(StateMark.MUST_LEAVE)
         group_count = len(fairness.strong)
         scratch = np.zeros(3 * group_count, np.uint64)
         rounds, unsettled = 0, 1
         while unsettled:
             order = self.find_sccs(self.states_with_mark(StateMark.INSIDE))
-            graph = addresses(self.offsets, self.targets, self.labels, self.marks, self.scc_ids, order)
-            groups = addresses(fairness.groups, fairness.strong)
+            graph = array_addresses(self.offsets, self.targets, self.labels, self.marks, self.scc_ids, order)
+            groups = array_addresses(fairness.groups, fairness.strong)
             accepting = (0 if acceptance is None else acceptance.ctypes.data, required)
             unsettled = self.code.mark_fair(*graph, len(order), *groups, group_count, scratch.ctypes.data, *accepting)
             rounds += 1
@@ -208,7 +208,7 @@ class TransitionGraph:
         """Return the states that can reach a `goal` state, and the states that can reach an `unknown` state."""
         self.marks[:] = goal * np.uint8(StateMark.REACHES_GOAL) | unknown * np.uint8(StateMark.REACHES_UNKNOWN)
         order = self.find_sccs(np.ones(self.state_count, bool))
-        arrays = addresses(self.offsets, self.targets, self.marks, self.scc_ids, order)
+        arrays = array_addresses(self.offsets, self.targets, self.marks, self.scc_ids, order)
         self.code.propagate(*arrays, len(order))
         return self.states_with_mark(StateMark.REACHES_GOAL), self.states_with_mark(StateMark.REACHES_UNKNOWN)
 
@@ -273,10 +273,10 @@ class GraphBfs:
         table = fairness or FairnessTable(np.zeros(graph.stutter_label + 1, np.uint16), np.zeros(1, np.uint8))
         kinds = np.zeros(len(table.strong), np.uint8)
         for group in pending:
-            kinds[group] = PendingFairness.STRONG if table.strong[group] else PendingFairness.WEAK
-        weak_count, stamps = int((kinds == PendingFairness.WEAK).sum()), np.zeros(len(kinds), np.uint64)
+            kinds[group] = FairnessGoal.STRONG if table.strong[group] else FairnessGoal.WEAK
+        weak_count, stamps = int((kinds == FairnessGoal.WEAK).sum()), np.zeros(len(kinds), np.uint64)
         self.arrays = (table.groups, kinds, stamps)
-        self.goal = np.array([*addresses(*self.arrays), weak_count, NO_TARGET if end is None else end], np.uint64)
+        self.goal = np.array([*array_addresses(*self.arrays), weak_count, NO_TARGET if end is None else end], np.uint64)
         self.hit = np.array([NO_EDGE, NO_EDGE], np.uint64)
 
     def add_roots(self, states: NDArray[np.intp]) -> None:
@@ -289,8 +289,8 @@ class GraphBfs:
     def expand_level(self) -> bool:
         """Expand the frontier by one level. Return False once a goal is hit or no new state appears."""
         graph, first, last = self.graph, self.level_start, self.count
-        arrays = addresses(graph.offsets, graph.targets, graph.labels, graph.marks, self.parents, self.queue)
-        self.count = graph.code.bfs_level(*arrays, first, last, *addresses(self.goal, self.hit))
+        arrays = array_addresses(graph.offsets, graph.targets, graph.labels, graph.marks, self.parents, self.queue)
+        self.count = graph.code.bfs_level(*arrays, first, last, *array_addresses(self.goal, self.hit))
         self.level_start = last
         return self.result is None and self.count > last
 
@@ -311,6 +311,6 @@ class GraphBfs:
         return path[::-1]
 
 
-def addresses(*arrays: NDArray[Any]) -> tuple[int, ...]:
+def array_addresses(*arrays: NDArray[Any]) -> tuple[int, ...]:
     """Return the data pointers of NumPy arrays, for passing to generated code."""
     return tuple(array.ctypes.data for array in arrays)

@@ -15,7 +15,7 @@ from pathlib import Path
 from quorate.codegen.kernel import ADDRESS, codegen_digest
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.jit import compile_module
-from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER, VOID, Module, Value, boolean, i32, i64
+from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER, VOID, Module, Value, bool_constant, i32, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
 
 EXCLUDED = 0xFFFF_FFFF
@@ -27,18 +27,18 @@ NO_EDGE = 0xFFFF_FFFF_FFFF_FFFF
 """The edge reported when a breadth-first search stops at a goal state rather than a goal edge."""
 
 
-class GoalCell(enum.IntEnum):
-    """The u64 cells of the block that describes the goals of `bfs_level`, in addition to WANTED states."""
+class BfsGoalField(enum.IntEnum):
+    """Indices into the u64 array that tells `bfs_level` which goals to stop at, besides states marked WANTED."""
 
     GROUPS = 0  # address: the fairness group of each label (u16)
-    PENDING = 1  # address: the `PendingFairness` of each group (u8)
+    PENDING = 1  # address: the `FairnessGoal` of each group (u8)
     STAMPS = 2  # address: one zeroed u64 per group
-    WEAK_COUNT = 3  # the number of groups that are `PendingFairness.WEAK`
+    WEAK_COUNT = 3  # the number of groups that are `FairnessGoal.WEAK`
     END = 4  # stop at an edge to this state; `NO_TARGET` for none
 
 
-class PendingFairness(enum.IntEnum):
-    """The goal that a breadth-first search must reach to satisfy a fairness group."""
+class FairnessGoal(enum.IntEnum):
+    """The kind of goal that a cycle search still has to reach to satisfy one fairness constraint."""
 
     NOTHING = 0
     STRONG = 1  # an edge of the group
@@ -46,7 +46,7 @@ class PendingFairness(enum.IntEnum):
 
 
 class StateMark(enum.IntFlag):
-    """The per-state flags in `marks`."""
+    """Bit flags that the graph algorithms keep in one byte per state, in the `marks` array."""
 
     INSIDE = 1  # in the subgraph under analysis
     SEEN = 2  # visited by the breadth-first search
@@ -62,8 +62,8 @@ class GraphKernel:
 
     `bfs_level(offsets, targets, labels, marks, parents, queue, first, last, goal, hit) -> queue length`
         Expands `queue[first:last]` (u32) within the INSIDE states. New states are marked SEEN and appended, and their
-        predecessors go to `parents` (u32). At the first goal (see `GoalCell`) it stops and writes two u64 to `hit`: the
-        edge and its source, or `NO_EDGE` and the state. Otherwise `hit` is unchanged.
+        predecessors go to `parents` (u32). At the first goal (see `BfsGoalField`) it stops and writes two u64 to `hit`:
+        the edge and its source, or `NO_EDGE` and the state. Otherwise `hit` is unchanged.
     `find_sccs(offsets, targets, low, order, path, cursors, count) -> ordered`
         Finds the SCCs of the states whose `low` is 0 (the others have `EXCLUDED`). Afterwards `low` holds component
         ids, and `order` (u32) lists the `ordered` states by component in reverse topological order. `path` and
@@ -95,7 +95,7 @@ def _build_module() -> Module:
     _emit_bfs_level(module)
     _emit_find_sccs(module)
     _FairSccEmitter(module).emit()
-    _emit_propagate(module)
+    _emit_propagate_marks(module)
     return module
 
 
@@ -133,34 +133,34 @@ def _emit_bfs_level(module: Module) -> None:
         hit=POINTER,
     )
     groups, pending, stamps = (
-        b.load_at(goal, cell, POINTER) for cell in (GoalCell.GROUPS, GoalCell.PENDING, GoalCell.STAMPS)
+        b.load_at(goal, cell, POINTER) for cell in (BfsGoalField.GROUPS, BfsGoalField.PENDING, BfsGoalField.STAMPS)
     )
-    weak_count, end = b.load_at(goal, GoalCell.WEAK_COUNT), b.load_at(goal, GoalCell.END)
+    weak_count, end = b.load_at(goal, BfsGoalField.WEAK_COUNT), b.load_at(goal, BfsGoalField.END)
     tail = b.variable(I64, last)
 
-    def pending_group(edge: Value) -> tuple[Value, Value]:
+    def load_fairness_goal(edge: Value) -> tuple[Value, Value]:
         group = b.load_zext(groups, b.load_zext(labels, edge, I16), I16)
         return group, b.load_zext(pending, group, I8)
 
-    def stop(edge: Value, state: Value) -> None:
+    def emit_return_hit(edge: Value, state: Value) -> None:
         b.store_at(hit, 0, edge)
         b.store_at(hit, 1, state)
         b.ret(tail.get())
 
     def stop_if_goal(state: Value, mark: Value) -> None:
-        """Emit a return if the state is WANTED or disables a pending weakly fair group."""
+        """Emit a return if the state is marked WANTED or an unmet weakly fair group is disabled in it."""
         with b.if_(_has_bit(b, mark, StateMark.WANTED)):
-            stop(i64(NO_EDGE), state)
+            emit_return_hit(i64(NO_EDGE), state)
         with b.if_(b.icmp_unsigned("!=", weak_count, i64(0))):
             enabled, stamp = b.variable(I64, i64(0)), b.add(state, i64(1))
             with for_each_edge(b, offsets, state) as edge:
-                group, kind = pending_group(edge)
+                group, kind = load_fairness_goal(edge)
                 is_new = b.icmp_unsigned("!=", b.load_at(stamps, group), stamp)
-                with b.if_(b.and_(b.icmp_unsigned("==", kind, i64(PendingFairness.WEAK)), is_new)):
+                with b.if_(b.and_(b.icmp_unsigned("==", kind, i64(FairnessGoal.WEAK)), is_new)):
                     b.store_at(stamps, group, stamp)
                     enabled.add(i64(1))
             with b.if_(b.icmp_unsigned("<", enabled.get(), weak_count)):
-                stop(i64(NO_EDGE), state)
+                emit_return_hit(i64(NO_EDGE), state)
 
     with b.for_range(first, last) as position:
         state = b.load_zext(queue, position, I32)
@@ -169,9 +169,9 @@ def _emit_bfs_level(module: Module) -> None:
             b.branch_if(b.icmp_unsigned("==", target, i64(NO_TARGET)), outside)
             mark = b.load_zext(marks, target, I8)
             b.branch_if(b.not_(_has_bit(b, mark, StateMark.INSIDE)), outside)
-            _, kind = pending_group(edge)
+            _, kind = load_fairness_goal(edge)
             with b.if_(b.or_(b.icmp_unsigned("==", target, end), b.icmp_unsigned("!=", kind, i64(0)))):
-                stop(edge, state)
+                emit_return_hit(edge, state)
             b.branch_if(_has_bit(b, mark, StateMark.SEEN), outside)
             _store_truncated(b, marks, target, b.or_(mark, i64(StateMark.SEEN)), I8)
             _store_truncated(b, parents, target, state)
@@ -201,7 +201,7 @@ def _emit_find_sccs(module: Module) -> None:
     index, scc_id = b.variable(I64, i64(1)), b.variable(I64, i64(EXCLUDED - 1))
     depth = b.variable(I64, i64(0))
 
-    def enter(state: Value) -> None:
+    def push_state(state: Value) -> None:
         _store_truncated(b, low, state, index.get())
         index.add(i64(1))
         _store_truncated(b, path, depth.get(), state)
@@ -219,7 +219,7 @@ def _emit_find_sccs(module: Module) -> None:
         ordered.add(i64(1))
 
     with b.for_range(0, count) as root, b.if_(b.icmp_unsigned("==", b.load_zext(low, root, I32), i64(0))):
-        enter(root)
+        push_state(root)
         with b.while_(lambda: b.icmp_unsigned("!=", depth.get(), i64(0))), b.region("next") as next_frame:
             frame = b.sub(depth.get(), i64(1))
             state, position = b.load_zext(path, frame, I32), b.load_zext(cursors, frame, I32)
@@ -235,7 +235,7 @@ def _emit_find_sccs(module: Module) -> None:
                         # Resume at this edge once the target is finished.
                         _store_truncated(b, cursors, frame, b.or_(b.sub(edge.get(), first), not_root.get()))
                         _store_truncated(b, low, state, lowest.get())
-                        enter(target)
+                        push_state(target)
                         b.branch(next_frame)
                     with b.if_(b.icmp_unsigned("<", target_low, lowest.get())):
                         lowest.set(target_low)
@@ -261,7 +261,7 @@ def _emit_find_sccs(module: Module) -> None:
 
 
 class _SccScanEmitter:
-    """A helper for emitting loops over the components in `order`, each of which is a contiguous range."""
+    """A helper that emits loops over SCCs, which are stored as contiguous ranges of the `order` array."""
 
     def __init__(self, b: LLVMBuilder, low: Value, order: Value, ordered: Value) -> None:
         self.b, self.low, self.order, self.ordered = b, low, order, ordered
@@ -272,7 +272,7 @@ class _SccScanEmitter:
     def state_at(self, position: Value) -> Value:
         return self.b.load_zext(self.order, position, I32)
 
-    def find_end(self, begin: Value) -> Value:
+    def find_scc_end(self, begin: Value) -> Value:
         b, scc_id = self.b, self.scc_id_at(begin)
         end = b.variable(I64, b.add(begin, i64(1)))
         with b.region("end") as done, b.while_(lambda: b.icmp_unsigned("<", end.get(), self.ordered)):
@@ -281,7 +281,7 @@ class _SccScanEmitter:
         return end.get()
 
 
-def _emit_propagate(module: Module) -> None:
+def _emit_propagate_marks(module: Module) -> None:
     b, (offsets, targets, marks, low, order, ordered) = begin_function(
         module,
         "propagate",
@@ -296,7 +296,7 @@ def _emit_propagate(module: Module) -> None:
     sccs = _SccScanEmitter(b, low, order, ordered)
     begin = b.variable(I64, i64(0))
     with b.while_(lambda: b.icmp_unsigned("<", begin.get(), ordered)):
-        end = sccs.find_end(begin.get())
+        end = sccs.find_scc_end(begin.get())
         bits = b.variable(I64, i64(0))
         with b.for_range(begin.get(), end) as position:
             state = sccs.state_at(position)
@@ -346,7 +346,7 @@ class _FairSccEmitter:
         b = self.b
         unsettled, begin = b.variable(I64, i64(0)), b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_unsigned("<", begin.get(), self.ordered)):
-            end = self.sccs.find_end(begin.get())
+            end = self.sccs.find_scc_end(begin.get())
             is_accepting = self.scan_component(begin.get(), end)
             unfair, partly_unfair = self.check_starvation(b.sub(end, begin.get()))
             rejected = b.or_(b.not_(is_accepting), unfair)
@@ -366,11 +366,11 @@ class _FairSccEmitter:
         mark = b.and_(b.load_zext(self.marks, state, I8), i64(~int(StateMark.INSIDE)))
         _store_truncated(b, self.marks, state, b.or_(mark, extra_marks), I8)
 
-    def load_group(self, edge: Value) -> Value:
+    def load_fairness_group(self, edge: Value) -> Value:
         return self.b.load_zext(self.groups, self.b.load_zext(self.labels, edge, I16), I16)
 
     def scan_component(self, begin: Value, end: Value) -> Value:
-        """Emit code that fills `enabled` and `taken` for an SCC. The result is true if it has an accepting cycle."""
+        """Emit a scan of the fairness groups enabled and taken in an SCC. Return a test for an accepting cycle."""
         b = self.b
         with b.for_range(1, self.group_count) as group:
             b.store_at(self.enabled, group, i64(0))
@@ -384,7 +384,7 @@ class _FairSccEmitter:
             with b.if_(has_acceptance):
                 visited.set(b.or_(visited.get(), b.load_zext(self.acceptance, state, I16)))
             with b.if_(b.icmp_unsigned("!=", untaken.get(), i64(0))), for_each_edge(b, self.offsets, state) as edge:
-                group = self.load_group(edge)
+                group = self.load_fairness_group(edge)
                 with b.if_(b.icmp_unsigned("!=", group, i64(0))):
                     with b.if_(b.icmp_unsigned("!=", b.load_at(self.stamps, group), stamp)):
                         b.store_at(self.stamps, group, stamp)
@@ -406,29 +406,30 @@ class _FairSccEmitter:
         return b.and_(b.not_(transient), b.icmp_unsigned("==", b.and_(visited.get(), self.required), self.required))
 
     def is_starved(self, group: Value) -> Value:
-        """Emit a test that a group is enabled somewhere in the component but never taken inside it."""
+        """Emit a test that a fairness group is enabled somewhere in the SCC but never taken inside it."""
         b = self.b
         enabled = b.icmp_unsigned("!=", b.load_at(self.enabled, group), i64(0))
         return b.and_(enabled, b.icmp_unsigned("==", b.load_at(self.taken, group), i64(0)))
 
     def check_starvation(self, size: Value) -> tuple[Value, Value]:
-        """Emit two tests: some starved group is enabled in every state, and some starved group is strongly fair."""
+        """Emit two tests on the fairness groups that an SCC enables but never takes: whether any is enabled in every
+        state, and whether any is strongly fair."""
         b = self.b
-        weak, strong = b.variable(I1, boolean(False)), b.variable(I1, boolean(False))
+        weak, strong = b.variable(I1, bool_constant(False)), b.variable(I1, bool_constant(False))
         with b.for_range(1, self.group_count) as group, b.if_(self.is_starved(group)):
             with b.if_(b.icmp_unsigned("==", b.load_at(self.enabled, group), size)):
-                weak.set(boolean(True))
+                weak.set(bool_constant(True))
             with b.if_(b.icmp_unsigned("!=", b.load_zext(self.strong, group, I8), i64(0))):
-                strong.set(boolean(True))
+                strong.set(bool_constant(True))
         return weak.get(), strong.get()
 
     def remove_unfair_states(self, begin: Value, end: Value) -> None:
-        """Emit code that removes the states in which a starved, strongly fair group is enabled."""
+        """Emit code that removes an SCC's states that enable a strongly fair group which the SCC never takes."""
         b = self.b
         with b.for_range(begin, end) as position:
             state = self.sccs.state_at(position)
             with b.region("kept") as done, for_each_edge(b, self.offsets, state) as edge:
-                group = self.load_group(edge)
+                group = self.load_fairness_group(edge)
                 with b.if_(b.icmp_unsigned("!=", group, i64(0))):
                     strong = b.icmp_unsigned("!=", b.load_zext(self.strong, group, I8), i64(0))
                     with b.if_(b.and_(strong, self.is_starved(group))):

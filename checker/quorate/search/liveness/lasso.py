@@ -36,9 +36,9 @@ def bfs_path(graph: TransitionGraph, state: int) -> tuple[int, ...]:
 def shortest_paths(
     graph: TransitionGraph, roots: NDArray[np.intp], inside: StateMask, goal: StateMask
 ) -> tuple[tuple[int, ...], ...]:
-    """Return paths within `inside` from `roots` to at most `MAX_CYCLE_ENTRIES` of the nearest `goal` states. Distance
-    is measured from the initial states, so it includes the depth of the root."""
-    depth = np.searchsorted(np.array(graph.search.level_ends), graph.model_states(roots), side="right")
+    """Return shortest paths from `roots` to the nearest `goal` states (at most `MAX_CYCLE_ENTRIES`), using only
+    `inside` states. A path's length includes the BFS depth of its root."""
+    depth = np.searchsorted(np.array(graph.search.level_ends), graph.to_state_ids(roots), side="right")
     bfs, added = GraphBfs(graph, inside), 0
     for level in itertools.count():
         # A root joins the search at the level of its own depth.
@@ -62,25 +62,25 @@ def close_lasso(
     acceptance: AcceptanceBits | None,
     required: int,
 ) -> Lasso:
-    """Extend `path` with a short, fair, accepting cycle within `inside`, a component that must contain one."""
+    """Extend `path` to a lasso with a short, fair, accepting cycle. The SCC `inside` must contain such a cycle."""
     return _FairCycleBuilder(graph, path[-1], inside, fairness, acceptance, required).build_lasso(path)
 
 
 def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
     """Project a lasso onto model states, extend its prefix back to an initial state, and drop stuttering steps."""
-    first, *path = (int(node) for node in graph.model_states(np.array(lasso.prefix)))
+    first, *path = (int(node) for node in graph.to_state_ids(np.array(lasso.prefix)))
     prefix = [*bfs_path(graph, first)]
     for node in path:
         if node != prefix[-1]:
             prefix.append(node)
     loop = [
-        (label, int(graph.model_states(np.array(node)))) for label, node in lasso.loop if label != graph.stutter_label
+        (label, int(graph.to_state_ids(np.array(node)))) for label, node in lasso.loop if label != graph.stutter_label
     ]
     return Lasso(tuple(prefix), tuple(loop))
 
 
 class _FairCycleBuilder:
-    """A greedy cycle construction: go to the nearest unmet fairness or acceptance goal, then back to the entry."""
+    """A greedy builder of a fair cycle: it visits the nearest unmet goal until none is left, then closes the loop."""
 
     def __init__(
         self,
@@ -117,14 +117,14 @@ class _FairCycleBuilder:
         self.pending_strong.discard(group)
 
     @property
-    def is_complete(self) -> bool:
+    def all_goals_met(self) -> bool:
         return not self.pending_weak and not self.pending_strong and not self.missing_bits
 
     def build_lasso(self, prefix: tuple[int, ...]) -> Lasso:
         steps: list[tuple[int, int]] = []
-        state, must_leave = self.entry, self.graph.must_leave
+        state, must_leave = self.entry, self.graph.no_stutter_states
         has_to_move = must_leave is not None and bool(must_leave[state])
-        while state != self.entry or not self.is_complete or (has_to_move and not steps):
+        while state != self.entry or not self.all_goals_met or (has_to_move and not steps):
             for label, state in self.path_to_next_goal(state):  # noqa: B020 - each path starts where the last ended
                 self.record_step(label)
                 self.record_state(state)
@@ -132,9 +132,9 @@ class _FairCycleBuilder:
         return Lasso(prefix, tuple(steps))
 
     def path_to_next_goal(self, start: int) -> list[tuple[int, int]]:
-        """Return the shortest path from a state to an unmet goal, or to the entry if all goals are met."""
+        """Return the shortest path to an unmet fairness or acceptance goal or, if none, to the cycle's start."""
         graph = self.graph
-        if self.is_complete:
+        if self.all_goals_met:
             bfs = GraphBfs(graph, self.inside, end=self.entry)
         else:
             wanted = None if self.acceptance is None else (self.acceptance & np.uint16(self.missing_bits)) != 0

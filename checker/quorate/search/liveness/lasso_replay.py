@@ -17,7 +17,7 @@ from quorate.data.reasons.trace_notes import (
 from quorate.data.trace import Trace
 from quorate.execution.explain_property import Reason, explain_property, show_value, with_explanation
 from quorate.execution.explain_step import find_condition_fault
-from quorate.execution.lasso_evaluation import LassoVerdict, changing_steps, find_starved_action, loop_states
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -45,7 +45,7 @@ class LassoReplay:
         return self.replay.build_trace("fault", None, states, fault)
 
     def unrecoverable_trace(self, prop: Property, path: tuple[int, ...], count: int) -> Trace:
-        """Return the trace to one of the `count` states from which the property's condition is unreachable."""
+        """Return a trace to a state from which the property's goal is unreachable; there are `count` such states."""
         states = self.decode_states(path)
         if prop(self.model.at(states[-1])):
             raise self.replay.mismatch(
@@ -57,7 +57,7 @@ class LassoReplay:
 
     def lasso_trace(self, prop: Property, lasso: Lasso) -> Trace:
         """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""
-        states, loop, steps = self._unroll(lasso)
+        states, loop, steps = self._unroll_lasso(lasso)
         verdict = LassoVerdict(prop, self.model, states, loop)
         if not verdict.is_violated:
             raise self.replay.mismatch(f"a lasso violates {prop.name} in the kernel, but not in Python")
@@ -79,7 +79,7 @@ class LassoReplay:
     def refinement_trace(self, prop: Refinement, lasso: Lasso, *, is_infinite: bool) -> Trace:
         """Return the trace of an execution that the abstract model does not allow, with the reason. Unless
         `is_infinite`, only the finite path is checked."""
-        states, entry, steps = self._unroll(lasso)
+        states, entry, steps = self._unroll_lasso(lasso)
         loop = entry if is_infinite else None
         reason = find_refinement_violation(prop, self.model, states, loop)
         if reason is None:
@@ -91,8 +91,8 @@ class LassoReplay:
     def decode_states(self, ids: tuple[int, ...]) -> list[State]:
         return self.replay.restore_versions([self.replay.decode(self.search.store.state(state_id)) for state_id in ids])
 
-    def _unroll(self, lasso: Lasso) -> tuple[list[State], int, list[Transition]]:
-        """Return the states of the prefix and one pass of the loop, the index of the loop's entry, and its steps."""
+    def _unroll_lasso(self, lasso: Lasso) -> tuple[list[State], int, list[Transition]]:
+        """Return the states of a lasso's prefix and loop, the index where the loop starts, and the loop's steps."""
         states, steps = self.decode_states(lasso.prefix), list[Transition]()
         for label, target in lasso.loop:
             action, arguments = self.groups.decode_label(label)
@@ -109,10 +109,10 @@ class LassoReplay:
 
     def describe_starvation(self, lasso: Lasso) -> RunIsStuck | StarvedSteps | None:
         """Return a note on the steps that the cycle enables but never takes, or on a deadlock; otherwise None."""
-        states, loop, steps = self._unroll(lasso)
+        states, loop, steps = self._unroll_lasso(lasso)
         taken = {self._format_call(step): step.action for step in steps}
         enabled = [
-            {self._format_call(step): step.action for step in changing_steps(self.model, state)}
+            {self._format_call(step): step.action for step in non_stuttering_steps(self.model, state)}
             for state in loop_states(states, loop)
         ]
         calls = {call: action for choices in enabled for call, action in choices.items() if call not in taken}

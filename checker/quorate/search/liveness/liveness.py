@@ -16,7 +16,7 @@ import numpy as np
 
 from quorate.codegen.batch_predicates import BatchPredicates
 from quorate.data.reasons.inconclusive import BoundsHit, FormulaTooLong, TemporalUndecided
-from quorate.data.reasons.trace_notes import FairnessHelps, NoFairnessHelps, TraceNote, describe_note
+from quorate.data.reasons.trace_notes import FailsUnderAnyFairness, SuggestedFairness, TraceNote, describe_note
 from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
@@ -36,7 +36,7 @@ from quorate.search.liveness.fairness import (
     find_missing_fairness,
     minimize_fairness,
 )
-from quorate.search.liveness.fairness_advice import suggest_edits
+from quorate.search.liveness.fairness_advice import suggest_fairness_edits
 from quorate.search.liveness.graph import StateMask, TransitionGraph
 from quorate.search.liveness.lasso import Lasso, bfs_path, close_lasso, shortest_paths, to_model_lasso
 from quorate.search.liveness.lasso_replay import LassoReplay
@@ -113,7 +113,8 @@ class LivenessChecker:
         return tuple(FairAction(name, entry.fair, entry.per) for name, entry in by_name.items() if entry.fair)
 
     def _verdict_without_cycle(self, prop: Property, query: FairCycleQuery) -> Verdict:
-        """Return the verdict when no fair cycle exists. It is inconclusive if an obligation is pending at a bound."""
+        """Return the verdict when no fair cycle violates the property. It is inconclusive if a temporal obligation is
+        still pending at a bound."""
         if query.undecided.any():
             return self._inconclusive_at_bounds(prop)
         if prop.of_runs.operator != "always" and not query.meets_bound:
@@ -170,7 +171,7 @@ class LivenessChecker:
         return replace(trace, reasons=(*trace.reasons, *map(describe_note, self._fairness_hints(prop, query, lasso))))
 
     def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
-        """Return the lasso with the shortest cycle among those that enter a fair component earliest."""
+        """Return a lasso with the shortest possible prefix, breaking ties by the length of the cycle."""
         graph, scc_ids, paths = query.graph, query.graph.scc_ids, self._paths_to_nearest(query, fair)
         conditions = (self.groups.table, query.acceptance, query.required)
         lassos = [close_lasso(graph, path, fair & (scc_ids == scc_ids[path[-1]]), *conditions) for path in paths]
@@ -203,16 +204,16 @@ class LivenessChecker:
         missing = find_missing_fairness(graph.label_ranges, self.system, self.constraints, candidates, oracle)
         if missing is None:
             # If the oracle ran out of budget, the answer is unknown.
-            return [*notes, NoFairnessHelps()] if oracle.budget >= 0 else notes
-        edits = suggest_edits(missing, self.constraints, self.model, oracle)
+            return [*notes, FailsUnderAnyFairness()] if oracle.budget >= 0 else notes
+        edits = suggest_fairness_edits(missing, self.constraints, self.model, oracle)
         if edits is None:
             return notes
         match self._verdict_without_cycle(prop, query):
             case Holds():
-                return [*notes, FairnessHelps(edits, "holds")]
+                return [*notes, SuggestedFairness(edits, "holds")]
             case HoldsWithinBounds():
-                return [*notes, FairnessHelps(edits, "holds within bounds")]
-        return [*notes, FairnessHelps(edits, "inconclusive")]
+                return [*notes, SuggestedFairness(edits, "holds within bounds")]
+        return [*notes, SuggestedFairness(edits, "inconclusive")]
 
     def _fairness_oracle(self, query: FairCycleQuery) -> FairnessOracle:
         def holds(constraints: FairnessMap) -> bool:

@@ -23,7 +23,7 @@ STATES_PER_CHUNK = 1 << 14
 
 
 class MappingFailure(Exception):  # noqa: N818 - it is reported as a trace
-    """The mapping raised an error in the state with the index `state`."""
+    """An error raised by the refinement mapping; `state` is the index of the state being mapped."""
 
     def __init__(self, state: int) -> None:
         super().__init__(state)
@@ -73,7 +73,7 @@ class StateMapper:
         return mapped
 
     def _run_kernel(self, states: PackedStates) -> tuple[PackedStates, int]:
-        """Run the action that stores the mapped variables. Return its successors and the count before any failure."""
+        """Run the compiled mapping on `states`. Return its output and the number of states mapped before any error."""
         count, words = len(states), self.kernel.layout.words
         capacity = count + self.kernel.fan_out
         buffer, origins = np.zeros((capacity + 1, words), np.uint64), np.zeros(capacity + 1, np.uint64)

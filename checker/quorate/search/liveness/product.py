@@ -13,8 +13,8 @@ from quorate.data.reasons.inconclusive import LimitReached
 from quorate.language.properties.ltl import Formula
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.buchi import AutomatonTooLarge, BuchiAutomaton, BuchiEdge
-from quorate.search.liveness.graph import AcceptanceBits, StateMask, TransitionGraph, addresses
-from quorate.search.liveness.product_codegen import ProductCell, ProductKernel
+from quorate.search.liveness.graph import AcceptanceBits, StateMask, TransitionGraph, array_addresses
+from quorate.search.liveness.product_codegen import ProductArg, ProductKernel
 
 MAX_DENSE_ATOMS = 8
 """Up to this many atoms, every valuation gets a letter. With more, only the valuations that occur do."""
@@ -25,7 +25,8 @@ MAX_TABLE_SIZE = 1 << 16
 
 
 class Alphabet:
-    """The automaton's input alphabet: each letter numbers a valuation of the atoms, and each state has one."""
+    """The Büchi automaton's input alphabet. Each graph state has one letter: the ID of its truth assignment to the
+    atomic propositions."""
 
     def __init__(self, atoms: Sequence[Formula], truth: Mapping[Formula, StateMask], state_count: int) -> None:
         """Raises AutomatonTooLarge if there are too many atoms or valuations."""
@@ -59,7 +60,7 @@ class ProductGraph(TransitionGraph):
         starts: NDArray[np.intp],
         cache_dir: Path | None,
     ) -> None:
-        """Raises StopAtLimit if the product would exceed the memory limit, and AutomatonTooLarge."""
+        """Build the product. Raises StopAtLimit at the memory limit, or AutomatonTooLarge."""
         self.search, self.label_ranges, self.code, self.graph = graph.search, graph.label_ranges, graph.code, graph
         edges = [t for row in (buchi.start, *buchi.transitions) for t in row]
         entries = {key: number for number, key in enumerate(dict.fromkeys((t.target, t.acceptance) for t in edges))}
@@ -77,10 +78,10 @@ class ProductGraph(TransitionGraph):
         lengths = [len(cell) for row in table for cell in row]
         row_starts = np.concatenate([[0], np.cumsum(lengths)]).astype(np.uint32)
         columns = np.array([entry for row in table for letter in row for entry in letter] or [0], np.uint16)
-        cells = np.zeros(ProductCell.CELLS, np.uint64)
+        cells = np.zeros(ProductArg.CELLS, np.uint64)
         inputs = (graph.offsets, graph.targets, graph.labels, alphabet.letters, row_starts, columns, ids)
-        cells[: ProductCell.NEW_TARGETS] = addresses(*inputs, self.node_state, self.node_entry, stutters, offsets)
-        cells[ProductCell.NODE_COUNT :] = count, entry_count, letter_count, graph.stutter_label
+        cells[: ProductArg.NEW_TARGETS] = array_addresses(*inputs, self.node_state, self.node_entry, stutters, offsets)
+        cells[ProductArg.NODE_COUNT :] = count, entry_count, letter_count, graph.stutter_label
         code = ProductKernel(cache_dir)
         self.state_count = count = code.explore(cells.ctypes.data)
         self.node_state, self.node_entry = self.node_state[:count].copy(), self.node_entry[:count].copy()
@@ -88,9 +89,9 @@ class ProductGraph(TransitionGraph):
         self.edge_count = int(self.offsets[-1])
         self._check_memory_limit()
         self.targets, self.labels = np.empty(self.edge_count, np.uint32), np.empty(self.edge_count, np.uint16)
-        cells[ProductCell.STATE : ProductCell.CAN_STUTTER] = addresses(self.node_state, self.node_entry)
-        cells[ProductCell.NEW_TARGETS : ProductCell.NODE_COUNT] = addresses(self.targets, self.labels)
-        cells[ProductCell.NODE_COUNT] = count
+        cells[ProductArg.STATE : ProductArg.CAN_STUTTER] = array_addresses(self.node_state, self.node_entry)
+        cells[ProductArg.NEW_TARGETS : ProductArg.NODE_COUNT] = array_addresses(self.targets, self.labels)
+        cells[ProductArg.NODE_COUNT] = count
         code.fill(cells.ctypes.data)
         self.marks, self.scc_ids = np.zeros(count, np.uint8), np.empty(count, np.uint32)
         self.acceptance: AcceptanceBits = np.array([bits for _, bits in entries], np.uint16)[self.node_entry]
@@ -118,7 +119,7 @@ class ProductGraph(TransitionGraph):
     def _letters_by_entry(
         transitions: tuple[BuchiEdge, ...], alphabet: Alphabet, entries: Mapping[tuple[int, int], int]
     ) -> list[NDArray[np.bool_]]:
-        """Return for each entry a mask of the letters on which one of the transitions leads to it."""
+        """Return, for each (automaton state, acceptance bits) pair, a mask of the letters that lead to it."""
         masks = [np.zeros(len(alphabet.valuations), bool) for _ in entries]
         for edge in transitions:
             masks[entries[edge.target, edge.acceptance]] |= np.array(alphabet.matching_letters(edge), bool)
@@ -141,10 +142,10 @@ class ProductGraph(TransitionGraph):
         return expanded
 
     @property
-    def must_leave(self) -> StateMask | None:
+    def no_stutter_states(self) -> StateMask | None:
         mask: StateMask = ~self.can_stutter
         return mask
 
-    def model_states(self, states: NDArray[Any]) -> NDArray[Any]:
+    def to_state_ids(self, states: NDArray[Any]) -> NDArray[Any]:
         ids: NDArray[Any] = self.node_state[states]
         return ids

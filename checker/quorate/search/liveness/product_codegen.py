@@ -17,8 +17,8 @@ from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.graph_codegen import for_each_edge
 
 
-class ProductCell(enum.IntEnum):
-    """The u64 cells of the argument block of `explore` and `fill`. They hold addresses unless marked as numbers."""
+class ProductArg(enum.IntEnum):
+    """Indices into the u64 argument array of `explore` and `fill`. Each holds an address unless marked as a number."""
 
     OFFSETS = 0  # the state graph, laid out as in `graph_codegen`
     TARGETS = 1
@@ -62,43 +62,43 @@ def _build_module() -> Module:
 
 
 class _ProductEmitter:
-    """The emitter of `explore` or, if `writes_edges`, of `fill`."""
+    """The emitter of the function that numbers the product's nodes or, if `writes_edges`, writes its edges."""
 
     def __init__(self, module: Module, name: str, *, writes_edges: bool) -> None:
         self.b, (block,) = begin_function(module, name, I64, cells=POINTER)
-        numbers = (ProductCell.NODE_COUNT, ProductCell.ENTRY_COUNT, ProductCell.LETTER_COUNT, ProductCell.STUTTER_LABEL)
+        numbers = (ProductArg.NODE_COUNT, ProductArg.ENTRY_COUNT, ProductArg.LETTER_COUNT, ProductArg.STUTTER_LABEL)
         self.cells = [
-            self.b.load_at(block, cell, I64 if cell in numbers else POINTER) for cell in range(ProductCell.CELLS)
+            self.b.load_at(block, cell, I64 if cell in numbers else POINTER) for cell in range(ProductArg.CELLS)
         ]
         self.writes_edges = writes_edges
-        self.node_count = self.b.variable(I64, self.cells[ProductCell.NODE_COUNT])
+        self.node_count = self.b.variable(I64, self.cells[ProductArg.NODE_COUNT])
         self.edge_count = self.b.variable(I64, i64(0))
 
     def emit(self) -> None:
-        b, count, offsets = self.b, self.node_count, self.cells[ProductCell.OFFSETS]
+        b, count, offsets = self.b, self.node_count, self.cells[ProductArg.OFFSETS]
         node = b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_unsigned("<", node.get(), count.get())):
             current = node.get()
-            state = self.load(ProductCell.STATE, current, I32)
-            row = b.mul(self.load(ProductCell.ENTRY, current, I16), self.cells[ProductCell.LETTER_COUNT])
+            state = self.load(ProductArg.STATE, current, I32)
+            row = b.mul(self.load(ProductArg.ENTRY, current, I16), self.cells[ProductArg.LETTER_COUNT])
             with for_each_edge(b, offsets, state) as edge:
                 self.follow_edge(row, edge)
             with self.for_each_move(row, state) as move:
                 successor = self.lookup_node(state, move)
                 with b.if_else(b.icmp_unsigned("==", successor, current)) as (stays, moves):
                     with stays:
-                        b.store_at(self.cells[ProductCell.CAN_STUTTER], current, b.trunc(i64(1), I8))
+                        b.store_at(self.cells[ProductArg.CAN_STUTTER], current, b.trunc(i64(1), I8))
                     with moves:
-                        self.append_edge(successor, self.cells[ProductCell.STUTTER_LABEL])
+                        self.append_edge(successor, self.cells[ProductArg.STUTTER_LABEL])
             node.add(i64(1))
             if not self.writes_edges:
-                b.store_at(self.cells[ProductCell.NEW_OFFSETS], node.get(), self.edge_count.get())
+                b.store_at(self.cells[ProductArg.NEW_OFFSETS], node.get(), self.edge_count.get())
         b.ret(count.get())
         b.finish()
 
     def follow_edge(self, row: Value, edge: Value) -> None:
         b = self.b
-        label, target = self.load(ProductCell.LABELS, edge, I16), self.load(ProductCell.TARGETS, edge, I32)
+        label, target = self.load(ProductArg.LABELS, edge, I16), self.load(ProductArg.TARGETS, edge, I32)
         before = self.edge_count.get()
         with b.if_(b.icmp_unsigned("!=", target, i64(NO_TARGET))), self.for_each_move(row, target) as move:
             self.append_edge(self.lookup_node(target, move), label)
@@ -107,22 +107,22 @@ class _ProductEmitter:
 
     @contextmanager
     def for_each_move(self, row: Value, state: Value) -> Iterator[Value]:
-        """Emit a loop over the automaton's moves on a state's letter, yielding indices into ENTRIES."""
-        letter = self.b.add(row, self.load(ProductCell.LETTERS, state, I16))
-        first, end = (self.load(ProductCell.ENTRY_OFFSETS, self.b.add(letter, i64(delta)), I32) for delta in (0, 1))
+        """Emit a loop over the automaton transitions that can read a graph state, yielding indices into ENTRIES."""
+        letter = self.b.add(row, self.load(ProductArg.LETTERS, state, I16))
+        first, end = (self.load(ProductArg.ENTRY_OFFSETS, self.b.add(letter, i64(delta)), I32) for delta in (0, 1))
         with self.b.for_range(first, end) as move:
             yield move
 
     def lookup_node(self, state: Value, move: Value) -> Value:
         """Emit the id of the node for a state and an automaton move. `explore` creates the node if it is new."""
-        b, ids = self.b, self.cells[ProductCell.IDS]
-        entry = self.load(ProductCell.ENTRIES, move, I16)
-        index = b.add(b.mul(state, self.cells[ProductCell.ENTRY_COUNT]), entry)
+        b, ids = self.b, self.cells[ProductArg.IDS]
+        entry = self.load(ProductArg.ENTRIES, move, I16)
+        index = b.add(b.mul(state, self.cells[ProductArg.ENTRY_COUNT]), entry)
         number = b.variable(I64, b.load_zext(ids, index, I32))
         if not self.writes_edges:
             with b.if_(b.icmp_unsigned("==", number.get(), i64(0))):
-                b.store_at(self.cells[ProductCell.STATE], self.node_count.get(), b.trunc(state, I32))
-                b.store_at(self.cells[ProductCell.ENTRY], self.node_count.get(), b.trunc(entry, I16))
+                b.store_at(self.cells[ProductArg.STATE], self.node_count.get(), b.trunc(state, I32))
+                b.store_at(self.cells[ProductArg.ENTRY], self.node_count.get(), b.trunc(entry, I16))
                 self.node_count.add(i64(1))
                 number.set(self.node_count.get())
                 b.store_at(ids, index, b.trunc(number.get(), I32))
@@ -130,10 +130,10 @@ class _ProductEmitter:
 
     def append_edge(self, target: Value, label: Value) -> None:
         if self.writes_edges:
-            self.b.store_at(self.cells[ProductCell.NEW_TARGETS], self.edge_count.get(), self.b.trunc(target, I32))
-            self.b.store_at(self.cells[ProductCell.NEW_LABELS], self.edge_count.get(), self.b.trunc(label, I16))
+            self.b.store_at(self.cells[ProductArg.NEW_TARGETS], self.edge_count.get(), self.b.trunc(target, I32))
+            self.b.store_at(self.cells[ProductArg.NEW_LABELS], self.edge_count.get(), self.b.trunc(label, I16))
         self.edge_count.add(i64(1))
 
-    def load(self, cell: ProductCell, index: Value, kind: str) -> Value:
-        """Emit a load from the array in `cell`, zero-extended to i64."""
+    def load(self, cell: ProductArg, index: Value, kind: str) -> Value:
+        """Emit a load of one element, zero-extended to i64, from the array argument that `cell` selects."""
         return self.b.zext(self.b.load_at(self.cells[cell], index, kind), I64)

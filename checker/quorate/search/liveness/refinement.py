@@ -23,7 +23,7 @@ from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.fairness import FairnessGroups, declared_fairness, fairness_arguments
-from quorate.search.liveness.graph import StateMask, TransitionGraph, addresses, packed_states
+from quorate.search.liveness.graph import StateMask, TransitionGraph, array_addresses, packed_states
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates, StateMapper
 from quorate.search.liveness.refinement_codegen import RefinementKernel
@@ -51,7 +51,7 @@ class _SeededSearch(BreadthFirstSearch):
 
 
 class RefinementChecker:
-    """A comparison of a concrete state graph with the abstract model's steps from each mapped state."""
+    """A checker that each step of a concrete state graph maps to a step of the abstract model, or stutters."""
 
     def __init__(self, model: Model, graph: TransitionGraph, prop: Refinement, cache_dir: Path | None) -> None:
         """Raises LoadError if the mapping does not compile, MappingFailure if it fails, and StopAtLimit."""
@@ -76,7 +76,7 @@ class RefinementChecker:
                 raise
         self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
         self.images = self.abstract_graph.lookup_ids(mapped)
-        self.arguments = *addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
+        self.arguments = *array_addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
 
     def close(self) -> None:
         self.search.close()
@@ -87,7 +87,7 @@ class RefinementChecker:
         graph, abstract = self.graph, self.abstract_graph
         pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
-        abstract_arrays = addresses(abstract.offsets, abstract.targets, pruned, unknown)
+        abstract_arrays = array_addresses(abstract.offsets, abstract.targets, pruned, unknown)
         edge = self.code.find_unmatched(*self.arguments, *abstract_arrays)
         if edge == graph.edge_count:
             return None, bool(unknown[0])
@@ -104,7 +104,7 @@ class RefinementChecker:
         return [*conditions, *(constraint.name for constraint, count in dropped if count)]
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:
-        """Yield, for each fairness group of the abstract model, a query for a concrete cycle that starves it."""
+        """Yield, per abstract fairness group, a query for a concrete cycle that is unfair to that group."""
         graph, abstract = self.graph, self.abstract_graph
         groups = FairnessGroups(
             self.search.kernel.system, abstract.label_ranges, declared_fairness(self.abstract), self.abstract
@@ -113,7 +113,7 @@ class RefinementChecker:
         group_ids = groups.group_of_label[abstract.labels[: abstract.edge_count]]
         subgraph = copy.copy(graph)
         subgraph.targets = np.empty(graph.edge_count, np.uint32)
-        abstract_arrays = addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label)
+        abstract_arrays = array_addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label)
         for group, is_strong in enumerate(groups.strong):
             enabled = np.zeros(abstract.state_count, bool)
             enabled[sources[group_ids == group]] = True

@@ -42,7 +42,7 @@ class RefinementKernel:
 def _build_module() -> Module:
     module = Module()
     _emit_find_unmatched(module)
-    _emit_remove_group(module)
+    _emit_remove_group_edges(module)
     return module
 
 
@@ -50,8 +50,8 @@ def _build_module() -> Module:
 def _for_each_mapped_edge(
     b: LLVMBuilder, offsets: Value, targets: Value, states: Value, images: Value, spec_offsets: Value
 ) -> Iterator[tuple[Value, Value, Value, tuple[Value, Value], BasicBlock]]:
-    """Emit a loop over the edges whose endpoints map to different abstract states. Yield the edge, both abstract
-    states, the first one's edge range, and the block that continues the loop."""
+    """Emit a loop over the concrete edges that change the abstract state. Yield (edge, abstract source, abstract
+    target, edge range of the abstract source, block that continues the loop)."""
     with b.for_range(0, states) as state:
         image = b.load_zext(images, state, I32)
         abstract_edges = edge_range(b, spec_offsets, image)
@@ -87,7 +87,7 @@ def _emit_find_unmatched(module: Module) -> None:
     b.finish()
 
 
-def _emit_remove_group(module: Module) -> None:
+def _emit_remove_group_edges(module: Module) -> None:
     b, (offsets, targets, states, images, spec_offsets, spec_targets, labels, groups, group, kept) = begin_function(
         module,
         "remove_group",

@@ -81,8 +81,8 @@ class Canonicalizer:
         return sizes
 
     def varying_bits(self, bits: Sequence[int], state: Sequence[int]) -> tuple[int, ...]:
-        """Extend `bits`, the mask of bits that differ among representatives, with the bits that a transposition changes
-        in the representative `state`, since those vary within its orbit."""
+        """Extend `bits`, the mask of bits that differ among representatives, with those that vary within the orbit of
+        the representative `state`: the bits that change when two adjacent nodes are swapped."""
         for index in self.transpositions:
             swapped = self.transpose(state, index)
             bits = [mask | old ^ new for mask, old, new in zip(bits, state, swapped, strict=True)]

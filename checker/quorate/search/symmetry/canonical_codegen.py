@@ -11,7 +11,7 @@ from itertools import pairwise
 
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.lookup_tables import emit_module_init
-from quorate.codegen.llvm.module import I64, POINTER, VOID, Module, Value, boolean, i64
+from quorate.codegen.llvm.module import I64, POINTER, VOID, Module, Value, bool_constant, i64
 from quorate.codegen.packing.access import state_var_ref
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.language.types import NodeType, Type
@@ -75,7 +75,7 @@ class _CanonicalizerEmitter:
 
     # -- copying states
 
-    def clone(self, b: LLVMBuilder, source: Value) -> Value:
+    def clone_state(self, b: LLVMBuilder, source: Value) -> Value:
         target = b.stack_array(I64, self.layout.words)
         self.copy_state(b, source, target)
         return target
@@ -99,11 +99,11 @@ class _CanonicalizerEmitter:
         b.function.internal = True
         cursor = b.variable(I64, first)
 
-        def is_fixed() -> Value:
+        def is_position_fixed() -> Value:
             return b.icmp_unsigned("<=", b.load_at(ends, cursor.get()), b.add(cursor.get(), i64(1)))
 
         # A sentinel after the last node is never fixed, which ends the loop.
-        with b.while_(is_fixed):
+        with b.while_(is_position_fixed):
             cursor.add(i64(1))
         position = cursor.get()
         with b.if_(b.icmp_unsigned(">=", position, i64(self.node_count))):
@@ -150,7 +150,7 @@ class _CanonicalizerEmitter:
                     with b.if_(b.icmp_unsigned(">", orders.get(), i64(MAX_ORDERS)), likely=False):
                         b.ret(position)
                     hits = b.variable(I64, i64(0))
-                    best, scratch = self.clone(b, state), b.stack_array(I64, self.node_count * self.layout.words)
+                    best, scratch = self.clone_state(b, state), b.stack_array(I64, self.node_count * self.layout.words)
                     b.call(self.module.functions["minimize"], [state, best, hits.address, ends, i64(0), scratch])
                     self.copy_state(b, best, state)
                     stabilizer.set(b.mul(stabilizer.get(), hits.get()))
@@ -166,7 +166,7 @@ class _CanonicalizerEmitter:
                 self._insert_node(b, state, signatures, i64(start), index)
 
     def _has_ties(self, b: LLVMBuilder, signatures: Value) -> Value:
-        tied = boolean(False)
+        tied = bool_constant(False)
         for node, start in zip(self.nodes, self.offsets, strict=True):
             for left, right in pairwise(b.load_at(signatures, start + i) for i in range(node.n)):
                 tied = b.or_(tied, b.icmp_unsigned("==", left, right))
@@ -198,8 +198,8 @@ class _CanonicalizerEmitter:
         b.store_at(signatures, position.get(), signature)
 
     def _classify_tie_groups(self, b: LLVMBuilder, state: Value, ends: Value) -> tuple[MutableLocal, MutableLocal]:
-        """Emit code that fixes in `ends` the tie groups whose permutations leave the state unchanged. Return the number
-        of permutations of those groups, and of the remaining groups, which must be tried."""
+        """Emit code that splits up, in `ends`, each group of tied nodes whose order does not affect the state. Return
+        two permutation counts: for those groups, and for the other groups, whose orders must all be tried."""
         stabilizer, orders = b.variable(I64, i64(1)), b.variable(I64, i64(1))
         first = b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_unsigned("<", first.get(), i64(self.node_count))):
@@ -209,7 +209,7 @@ class _CanonicalizerEmitter:
             with b.for_range(b.add(begin, i64(1)), end) as i:
                 perms.set(b.mul(perms.get(), b.add(b.sub(i, begin), i64(1))))
                 with b.if_(b.icmp_unsigned("==", changed.get(), i64(0))):
-                    swapped = self.clone(b, state)
+                    swapped = self.clone_state(b, state)
                     self.transpose(b, swapped, b.sub(i, i64(1)))
                     old, new = (load_state(b, address, i64(0), self.layout.words) for address in (state, swapped))
                     changed.set(b.zext(b.not_(emit_states_equal(b, old, new)), I64))

@@ -123,7 +123,7 @@ class PartialityAnalysis:
         return frozenset({("longer", length.arguments[0], int(bound.value or 0) - slack)})
 
     def _index_facts(self, loop: ir.Loop) -> PathFacts:
-        """Return the facts that a range loop's variable is a valid index of the sequences whose lengths bound it."""
+        """Return the facts that a `range` loop implies: in `for i in range(len(s))`, `i` is a valid index of `s`."""
         assert isinstance(loop.domain, ir.Range)
         start, stop = self.normalize(loop.domain.start), self.normalize(loop.domain.stop)
         if not isinstance(start, ir.Const) or not isinstance(start.value, int) or start.value < 0:
@@ -141,7 +141,7 @@ class PartialityAnalysis:
         return frozenset(facts)
 
     def normalize(self, node: Any) -> Any:
-        """Strip sites and conversions from an expression, and inline single-assignment locals."""
+        """Strip source locations and type conversions from an expression, and inline single-assignment locals."""
         if isinstance(node, tuple):
             return tuple(map(self.normalize, node))
         if isinstance(node, ir.Convert):

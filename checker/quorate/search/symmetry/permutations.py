@@ -26,7 +26,7 @@ def node_offsets(nodes: tuple[NodeType, ...]) -> list[int]:
 
 @functools.cache
 def transposed_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
-    """Return, indexed by rank, the rank of each value of `kind` after swapping the nodes `first` and `first + 1`."""
+    """Return a table that maps each value's rank to its rank after the nodes `first` and `first + 1` are swapped."""
     if node not in symmetric_node_types(kind):
         return tuple(range(kind.cardinality))
     match kind:
@@ -41,16 +41,16 @@ def transposed_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
                 for rank in transposed_ranks(option, node, first)
             )
         case RecordType():
-            return _mixed_radix([transposed_ranks(field, node, first) for field in kind.fields.values()])
+            return _combine_rank_maps([transposed_ranks(field, node, first) for field in kind.fields.values()])
         case MapType():
             keys, values = (transposed_ranks(part, node, first) for part in (kind.key_type, kind.value_type))
-            return _mixed_radix([values] * len(keys), keys)
+            return _combine_rank_maps([values] * len(keys), keys)
         case SeqType():
             element = transposed_ranks(kind.element, node, first)
             return tuple(
                 kind.rank_offset(length) + rank
                 for length in range(kind.max_len + 1)
-                for rank in _mixed_radix([element] * length)
+                for rank in _combine_rank_maps([element] * length)
             )
         case SetType(capacity=None):
             sets = [0]
@@ -60,8 +60,9 @@ def transposed_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
     raise TypeError(kind)
 
 
-def _mixed_radix(digits: list[tuple[int, ...]], positions: tuple[int, ...] | None = None) -> tuple[int, ...]:
-    """Combine per-digit rank maps, most significant first, into one rank map. `positions` also permutes the digits."""
+def _combine_rank_maps(digits: list[tuple[int, ...]], positions: tuple[int, ...] | None = None) -> tuple[int, ...]:
+    """Combine per-digit permutations, most significant first, into a permutation of mixed-radix numbers. `positions`
+    also reorders the digits."""
     weights = [1]
     for digit in reversed(digits[1:]):
         weights.insert(0, weights[0] * len(digit))

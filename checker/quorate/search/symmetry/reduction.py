@@ -53,7 +53,7 @@ class SymmetryFinder:
         self.is_pending, self.threshold = why_not is None, MIN_STATES_TO_REDUCE
         self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(MIN_STATES_TO_REDUCE)
 
-    def is_due(self, state_count: int) -> bool:
+    def should_try_reduction(self, state_count: int) -> bool:
         """Return True if a search of this size should call `build_canonicalizer` now."""
         return self.is_pending and state_count >= self.threshold
 
@@ -61,7 +61,7 @@ class SymmetryFinder:
         self, initial: Sequence[tuple[int, ...]], state_count: int, deadline: Deadline
     ) -> Canonicalizer | None:
         """Return a canonicalizer if the model and its set of packed initial states are symmetric, otherwise None.
-        `deadline` limits z3. Call this again only if `is_due(state_count)`."""
+        `deadline` limits z3. Call this again only if `should_try_reduction(state_count)`."""
         # Imported lazily because only large searches need it.
         from quorate.search.symmetry.canonical import MAX_PERMUTATIONS, Canonicalizer
 
@@ -84,7 +84,7 @@ class SymmetryFinder:
         return None
 
     def _find_symmetric_types(self, state_count: int, deadline: Deadline) -> tuple[NodeType, ...]:
-        """Return the node types that the model treats symmetrically, and record in `why_not` what breaks the others."""
+        """Return the model's symmetric node types, and record in `why_not` why any others are asymmetric."""
         from quorate.search.symmetry.static_check import find_asymmetries
 
         suspects = {node: parts for node, parts in find_asymmetries(self.system).items() if node.n > 1}
@@ -104,6 +104,7 @@ class SymmetryFinder:
         return tuple(node for node, parts in suspects.items() if not parts)
 
     def give_up(self) -> None:
+        """Record that reduction was abandoned because a state had too many permutations to try."""
         self.why_not = TooManyTiedNodes()
 
     @staticmethod

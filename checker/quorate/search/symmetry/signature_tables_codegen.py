@@ -65,11 +65,11 @@ class TableSignatureEmitter(SignatureEmitter):
         match kind:
             case _ if is_enumerable(kind) and self._fits_table(1 << min(WORD, width(kind))):
                 table = self._table(salt, 1 << width(kind), lambda inner, row: _fill_value(inner, row, kind, salt))
-                self._add_row(table, self.to_code(kind, value))
+                self._add_row(table, self.to_packed(kind, value))
             case SetType() if kind.has_bits and self._fits_table(kind.element.cardinality):
                 ranks = kind.element.cardinality
                 table = self._table(salt, ranks, lambda inner, row: _fill_set(inner, row, kind, salt))
-                for iteration in self.rank_loops(kind, value):
+                for iteration in self.bitset_word_loops(kind, value):
                     with iteration as rank:
                         self._add_row(table, rank)
             case MapType() if is_enumerable(kind.value_type) and self._fits_table(
@@ -79,18 +79,18 @@ class TableSignatureEmitter(SignatureEmitter):
                 table = self._table(salt, keys << bits, lambda inner, row: _fill_map(inner, row, kind, salt))
                 entries = self.spill(kind, value)
                 for key in range(keys):
-                    cell = self.cell(entries, i64(key))
+                    cell = self.cell_ref(entries, i64(key))
                     self._add_row(table, b.add(self.load_bits(cell.address, cell.shift, bits), i64(key << bits)))
-            case MapType() if self._fits_key(width(kind.value_type) + kind.key_type.cardinality.bit_length()):
+            case MapType() if self._fits_cache_key(width(kind.value_type) + kind.key_type.cardinality.bit_length()):
                 entries = self.spill(kind, value)
                 with b.for_range(0, kind.key_type.cardinality) as rank:
-                    item = self.load(self.cell(entries, rank))
-                    code = b.or_(self.to_code(kind.value_type, item), b.shl(rank, i64(width(kind.value_type))))
+                    item = self.load(self.cell_ref(entries, rank))
+                    code = b.or_(self.to_packed(kind.value_type, item), b.shl(rank, i64(width(kind.value_type))))
                     with self._on_cache_miss(code, salt):
                         self.add_entry(kind, self.unrank(kind.key_type, rank), item, salt)
-            case SetType() | BagType() | SeqType() if self._fits_key(width(kind.element)):
+            case SetType() | BagType() | SeqType() if self._fits_cache_key(width(kind.element)):
                 elements = self.each_element(self.spill(kind, value))
-                with elements as element, self._on_cache_miss(self.to_code(kind.element, element), salt):
+                with elements as element, self._on_cache_miss(self.to_packed(kind.element, element), salt):
                     self.add_value(kind.element, element, child_salt(salt, 0), lambda: i64(0))
             case _:
                 super().add_variable(kind, value, salt)
@@ -98,8 +98,8 @@ class TableSignatureEmitter(SignatureEmitter):
     def _fits_table(self, rows: int) -> bool:
         return rows * self.stride <= MAX_TABLE_WORDS
 
-    def _fits_key(self, bits: int) -> bool:
-        """Return True if a cache key can hold `bits` bits and a variable index without ever being all ones."""
+    def _fits_cache_key(self, bits: int) -> bool:
+        """Return True if a `bits`-bit value and a variable index fit in a cache key that can never be all ones."""
         return bits + len(self.variables).bit_length() < WORD
 
     def _split_row(self, b: LLVMBuilder, row: Value) -> dict[NodeType, Value]:
@@ -111,7 +111,7 @@ class TableSignatureEmitter(SignatureEmitter):
 
     @contextmanager
     def _on_cache_miss(self, code: Value, variable: int) -> Iterator[None]:
-        """Emit the addition of the cached row for a variable's value `code`. The body computes that row on a miss."""
+        """Emit code that adds a value's cached contribution to the signatures; the body computes it on a miss."""
         b = self.b
         key = b.or_(b.shl(code, i64(len(self.variables).bit_length())), i64(variable))
         slot = emit_table_hash(b, [key], self.cache_bits)
@@ -148,12 +148,12 @@ def _fill_map(emitter: SignatureEmitter, begin_row: Callable[[Value], None], kin
     b, bits = emitter.b, width(kind.value_type)
     with b.for_range(0, kind.key_type.cardinality) as key, b.for_range(0, kind.value_type.cardinality) as rank:
         item = emitter.unrank(kind.value_type, rank)
-        begin_row(b.add(b.shl(key, i64(bits)), emitter.to_code(kind.value_type, item)))
+        begin_row(b.add(b.shl(key, i64(bits)), emitter.to_packed(kind.value_type, item)))
         emitter.add_entry(kind, emitter.unrank(kind.key_type, key), item, salt)
 
 
 def _fill_value(emitter: SignatureEmitter, begin_row: Callable[[Value], None], kind: Type, salt: int) -> None:
     with emitter.b.for_range(0, kind.cardinality) as rank:
         value = emitter.unrank(kind, rank)
-        begin_row(emitter.to_code(kind, value))
+        begin_row(emitter.to_packed(kind, value))
         emitter.add_value(kind, value, salt, lambda: i64(0))

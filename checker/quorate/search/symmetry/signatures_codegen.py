@@ -97,7 +97,9 @@ class SignatureEmitter(CollectionEmitter):
                 for tag, option in enumerate(kind.options):
                     with b.if_(self.has_tag(kind, tag, value)):
                         result.set(
-                            self.splitmix64(b.add(self.hash_value(option, self.payload(kind, tag, value)), i64(tag)))
+                            self.splitmix64(
+                                b.add(self.hash_value(option, self.extract_message(kind, tag, value)), i64(tag))
+                            )
                         )
             case MapType():
                 self.for_each_entry(kind, value, lambda key, item: result.add(self.hash_entry(kind, key, item)))
@@ -127,12 +129,12 @@ class SignatureEmitter(CollectionEmitter):
 
     def load_fields(self, kind: RecordType, value: Value) -> list[tuple[Type, Value]]:
         record = self.spill(kind, value)
-        return [(field, self.load(self.field(record, name))) for name, field in kind.fields.items()]
+        return [(field, self.load(self.field_ref(record, name))) for name, field in kind.fields.items()]
 
     def for_each_entry(self, kind: MapType, value: Value, visit: Callable[[Value, Value], None]) -> None:
         entries = self.spill(kind, value)
         with self.b.for_range(0, kind.key_type.cardinality) as rank:
-            visit(self.unrank(kind.key_type, rank), self.load(self.cell(entries, rank)))
+            visit(self.unrank(kind.key_type, rank), self.load(self.cell_ref(entries, rank)))
 
     # -- signatures
 
@@ -154,7 +156,7 @@ class SignatureEmitter(CollectionEmitter):
             case UnionType():
                 for i, option in enumerate(kind.options):
                     with b.if_(self.has_tag(kind, i, value)):
-                        self.add_value(option, self.payload(kind, i, value), child_salt(salt, i), context)
+                        self.add_value(option, self.extract_message(kind, i, value), child_salt(salt, i), context)
             case RecordType():
                 for i, (field, item) in enumerate(self.load_fields(kind, value)):
                     self.add_value(field, item, child_salt(salt, i), lambda: self.hash_value(kind, value))

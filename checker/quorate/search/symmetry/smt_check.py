@@ -25,7 +25,7 @@ def prove_symmetric(
 ) -> bool:
     """Return True if z3 proves, within `seconds` per query, that an action or property commutes with each adjacent
     transposition of a node type, and so with all permutations. Raises if the deadline expires."""
-    sites = {n.site for loop in walk_ir(part) if isinstance(loop, ir.For) for n in walk_ir(loop) if _is_within(n)}
+    sites = {n.site for loop in walk_ir(part) if isinstance(loop, ir.For) for n in walk_ir(loop) if _is_within_guard(n)}
     if len(sites) > 1:
         # Node order could decide which bound prunes a step, and each bound is counted separately.
         return False
@@ -36,7 +36,7 @@ def prove_symmetric(
         return False
 
 
-def _is_within(node: Any) -> bool:
+def _is_within_guard(node: Any) -> bool:
     return isinstance(node, ir.Guard) and node.kind == "within"
 
 

@@ -57,7 +57,7 @@ def _asymmetries_in(part: ModelPart, system: ir.System) -> Iterator[tuple[NodeTy
                 if reason is not None:
                     yield from ((node, reason) for node in _order_types(loop.domain for loop in child.loops))
             case ir.For():
-                reason = _LoopAnalysis(child, part, system).dependence() if _order_types([child.domain]) else None
+                reason = _LoopAnalysis(child, part, system).order_dependence() if _order_types([child.domain]) else None
                 if reason is not None:
                     yield from ((node, reason) for node in _order_types([child.domain]))
 
@@ -83,7 +83,7 @@ class _LoopAnalysis:
         self.definitions = {n.slot: n.value for n in self.body if isinstance(n, ir.Assign) and assigned[n.slot] == 1}
         self.varying_slots = {*assigned, loop.slot, *(n.slot for n in self.body if isinstance(n, ir.For | ir.Loop))}
 
-    def dependence(self) -> AsymmetryKind | None:
+    def order_dependence(self) -> AsymmetryKind | None:
         """Return the reason why the iteration order may matter, or None if it cannot."""
         labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
         if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
@@ -143,22 +143,22 @@ class _LoopAnalysis:
 
     def _is_unique(self, key: Any) -> bool:
         """Return True if a key is guaranteed to differ between any two iterations."""
-        match self._resolve(key):
+        match self._resolve_definition(key):
             case ir.Local(_, slot):
                 return slot == self.loop.slot
             case ir.Make(_, fields):
                 return any(map(self._is_unique, fields))
         return False
 
-    def _resolve(self, value: Any) -> Any:
+    def _resolve_definition(self, value: Any) -> Any:
         """Resolve single-assignment locals, and fields of records built in the loop, to their defining expressions."""
         match value:
             case ir.Local(_, slot) if slot in self.definitions:
-                return self._resolve(self.definitions[slot])
+                return self._resolve_definition(self.definitions[slot])
             case ir.Field(_, record, name):
-                resolved = self._resolve(record)
+                resolved = self._resolve_definition(record)
                 if isinstance(resolved, ir.Make) and isinstance(resolved.type, RecordType):
-                    return self._resolve(resolved.fields[list(resolved.type.fields).index(name)])
+                    return self._resolve_definition(resolved.fields[list(resolved.type.fields).index(name)])
         return value
 
     def _writes_commute(self, variable: int) -> bool:

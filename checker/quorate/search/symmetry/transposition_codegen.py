@@ -9,7 +9,7 @@ from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import has_initializer, table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.packing.access import PackedRef
-from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_kind, width, word_count
+from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_type, width, word_count
 from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
@@ -37,14 +37,14 @@ class TranspositionEmitter(CollectionEmitter):
                 self.store(lvalue, b.select(b.icmp_unsigned("==", value, low), high, moved))
             case RecordType():
                 for name in kind.fields:
-                    self.transpose(self.field(lvalue, name))
+                    self.transpose(self.field_ref(lvalue, name))
             case OptionType() | UnionType():
                 self._transpose_payload(lvalue)
             case MapType():
                 self._transpose_map(lvalue)
             case SeqType():
                 with b.for_range(i64(0), self.seq_length(lvalue)) as index:
-                    self.transpose(self.cell(lvalue, index))
+                    self.transpose(self.cell_ref(lvalue, index))
             case SetType() if kind.has_bits:
                 self._transpose_bitset(lvalue)
             case SetType() | BagType():
@@ -66,7 +66,7 @@ class TranspositionEmitter(CollectionEmitter):
             if self.node in symmetric_node_types(option):
                 with b.if_(self.has_tag(kind, tag, value)):
                     if is_narrow(kind):
-                        inner = self._transpose_value(option, self.payload(kind, tag, value))
+                        inner = self._transpose_value(option, self.extract_message(kind, tag, value))
                         self.store(lvalue, self.wrap_message(kind, option, inner))
                     else:
                         self.transpose(self.payload_ref(kind, option, value))
@@ -82,10 +82,10 @@ class TranspositionEmitter(CollectionEmitter):
         kind: Any = lvalue.type
         for rank, image in enumerate(transposed_ranks(kind.key_type, self.node, self.first)):
             if rank < image:
-                self._swap_cells(*(self.cell(lvalue, i64(key)) for key in (rank, image)))
+                self._swap_cells(*(self.cell_ref(lvalue, i64(key)) for key in (rank, image)))
         if self.node in symmetric_node_types(kind.value_type):
             with self.b.for_range(0, kind.key_type.cardinality) as key:
-                self.transpose(self.cell(lvalue, key))
+                self.transpose(self.cell_ref(lvalue, key))
 
     def _swap_cells(self, left: PackedRef, right: PackedRef) -> None:
         b = self.b
@@ -103,7 +103,7 @@ class TranspositionEmitter(CollectionEmitter):
     def _transpose_slots(self, lvalue: PackedRef) -> None:
         """Emit code that rebuilds a bag or bounded set, since transposing its elements changes their sort order."""
         kind: Any = lvalue.type
-        optional, b, result = slot_kind(kind), self.b, self.allocate_zeroed(kind)
+        optional, b, result = slot_type(kind), self.b, self.allocate_zeroed(kind)
         if not is_narrow(optional):
             with self.each_element(lvalue) as element:
                 self.insert(result, self._transpose_value(kind.element, element))
@@ -115,7 +115,7 @@ class TranspositionEmitter(CollectionEmitter):
             self._insert_sorted(codes, count.get(), code)
             count.add(i64(1))
         with b.for_range(0, count.get()) as index:
-            self.store(self.cell(result, index), b.load_at(codes, index))
+            self.store(self.cell_ref(result, index), b.load_at(codes, index))
         self.store(lvalue, self.load(result))
 
     def _insert_sorted(self, codes: Value, count: Value, code: Value) -> None:
@@ -160,7 +160,7 @@ class TranspositionEmitter(CollectionEmitter):
         """Emit the permutation of a bitset one member at a time. Sets of compound elements usually have few members."""
         kind: Any = lvalue.type
         b, table, result = self.b, self._rank_table(kind.element), self.allocate_zeroed(kind)
-        for iteration in self.rank_loops(kind, self.load(lvalue)):
+        for iteration in self.bitset_word_loops(kind, self.load(lvalue)):
             with iteration as rank:
                 address, bit = self.locate_bit(result, b.load_at(table, rank))
                 b.store(b.or_(b.load(address), b.shl(i64(1), bit)), address)

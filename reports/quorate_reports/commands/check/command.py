@@ -68,7 +68,7 @@ class CheckCommand:
         return code or (Exit.INTERNAL if self.runner.failed_to_save else Exit.HOLDS)
 
     def _run_in_format(self, check: Callable[[], int]) -> int:
-        """Run `check`, and replace or supplement its text report as `--format` requires."""
+        """Call `check` and write its report in the format that `--format` selects."""
         match self.options.format:
             case "text" | "json":
                 return check()

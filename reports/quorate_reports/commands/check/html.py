@@ -37,7 +37,7 @@ from quorate_reports.text.wording import (
 
 @dataclass(frozen=True)
 class PropertyRow:
-    """A row of the property table. `tone` and `z3_tone` are CSS classes; `trace` names the linked trace view."""
+    """A row of the HTML property table. `tone` and `z3_tone` are CSS classes; `trace` names the trace to link to."""
 
     name: str
     kind: str

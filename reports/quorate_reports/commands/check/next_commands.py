@@ -69,7 +69,7 @@ def suggest_next_steps(
 
 
 def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptions) -> list[SuggestedCommand]:
-    """Return the same check with one parameter raised: preferably one that lets a vacuous invariant fail."""
+    """Suggest rerunning with one parameter increased, preferably so that a vacuous invariant could fail."""
     params = _nondefault_parameters(model)
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:

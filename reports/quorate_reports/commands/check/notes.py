@@ -15,12 +15,12 @@ if TYPE_CHECKING:
 
 
 def verdict_notes(result: CheckResult, instance: Model) -> tuple[AdviceNote, ...]:
-    notes = _missed_bug_note(result, instance), untaken_note(result), _missing_decorator_note(result)
+    notes = _missed_bug_note(result, instance), untaken_actions_note(result), _missing_decorator_note(result)
     return tuple(note for note in notes if note)
 
 
 def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
-    """Return a note with the parameters that expose a broken variant's bug, if this check passed despite it."""
+    """If a deliberately buggy model passed, return a note with the parameter values that expose its bug."""
     expected = instance.expected
     checked = {item.name for item in result.properties}
     if expected is None or not any(map(expected.matches, checked)) or not _has_passed(result):
@@ -31,7 +31,7 @@ def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationM
     )
 
 
-def untaken_note(result: CheckResult) -> UntakenActions | None:
+def untaken_actions_note(result: CheckResult) -> UntakenActions | None:
     """Return a note on the actions that a passing check never took, except those that a parameter disables."""
     names = tuple(action.name for action in result.actions if not action.generated and not action.is_off)
     return UntakenActions(names) if names and _has_passed(result) else None

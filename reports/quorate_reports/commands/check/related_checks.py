@@ -39,7 +39,7 @@ def suggest_suite(model: type[Model], spec: str) -> list[SuggestedCommand]:
 
 
 def _liveness_subclass_spec(model: type[Model], spec: str) -> str | None:
-    """Return the command-line name of a correct subclass in the same file that adds the first liveness property."""
+    """Return the command-line name of a bug-free subclass in the same file that introduces liveness properties."""
     location = split_spec(spec)[0]
     if _has_liveness(model) or not (resolve_model_file(location) or installed_model_location(location)):
         return None

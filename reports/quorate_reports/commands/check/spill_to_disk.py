@@ -25,6 +25,6 @@ def should_spill(verdict: Verdict, properties: Iterable[Property], options: Chec
 
 
 def unused_store_folder(parent: Path) -> Path:
-    """Return the first of `levels`, `levels-2`, ... that does not exist in `parent`."""
+    """Return a path in `parent` for a new on-disk state store: the first unused of `levels`, `levels-2`, ..."""
     names = itertools.chain(["levels"], (f"levels-{number}" for number in itertools.count(2)))
     return next(parent / name for name in names if not (parent / name).exists())

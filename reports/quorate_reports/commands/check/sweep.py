@@ -28,7 +28,7 @@ def write_sweep(page: TextPage, swept: Sequence[str], rows: Sequence[SweepRow], 
     table = [_table_row(values, result, names, verbose=verbose) for values, result in rows]
     header = [*swept, *counts, *map(printable, names)]
     alignment = "r" * (len(swept) + len(counts))
-    widths = [max(len(name), *(len(_unstyled(row[column])) for row in table)) for column, name in enumerate(header)]
+    widths = [max(len(name), *(len(_strip_style(row[column])) for row in table)) for column, name in enumerate(header)]
     fits = sum(widths) + COLUMN_GAP * len(header) <= page.width
     numbers = [str(number) for number in range(1, len(names) + 1)]
     page.table(header if fits else [*swept, *counts, *numbers], table, indent=2, align=alignment)
@@ -80,7 +80,7 @@ def _verdict_cell(item: PropertyResult | None) -> Segment:
 
 
 def _write_footnotes(page: TextPage, swept: Sequence[str], rows: Sequence[SweepRow]) -> None:
-    """Explain the missing and inconclusive results, and the `z3` mark."""
+    """Write the sweep table's footnotes, which explain missing results, inconclusive results and the `z3` mark."""
     for values, result in rows:
         label = ", ".join(f"{name}={value}" for name, value in zip(swept, values, strict=True))
         reason = result if isinstance(result, str) else getattr(result.verdict, "reason", "")
@@ -91,5 +91,5 @@ def _write_footnotes(page: TextPage, swept: Sequence[str], rows: Sequence[SweepR
         page.line(f"z3: also proved by induction, for executions of any length{format_assumptions(proofs)}", indent=2)
 
 
-def _unstyled(part: Segment) -> str:
+def _strip_style(part: Segment) -> str:
     return part if isinstance(part, str) else part[0]

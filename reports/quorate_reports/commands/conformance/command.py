@@ -70,7 +70,7 @@ class CheckLogOptions:
 
 
 class CheckLogCommand:
-    """One run of `check-log`. It writes the report to `page` and notes to `errors`; `reproduce` repeats it."""
+    """One run of `check-log`. The report goes to `page`, notes to `errors`; `reproduce` is the command to rerun it."""
 
     def __init__(
         self,
@@ -138,7 +138,7 @@ class CheckLogCommand:
         return int(Exit.HOLDS if isinstance(verdict, ConformingLog) else Exit.SAFETY)
 
     def _open_log(self) -> LogLines:
-        """Open the log. With `--follow`, Ctrl-C ends the log instead of interrupting the check."""
+        """Open the log. With `--follow`, Ctrl-C acts as the end of the file, so the check still reports a verdict."""
         if not self.options.follow:
             return LogLines(self.options.log)
         until, self.interrupted = self.interrupted, lambda: False
@@ -156,7 +156,7 @@ class CheckLogCommand:
         return {"model": model, "log": str(self.options.log), "conforms": conforms, **body, **self._log_stats(verdict)}
 
     def _log_stats(self, verdict: LogVerdict) -> dict[str, Any]:
-        """Return the report's line counts, id bindings and per-action statistics."""
+        """Return the log's line counts, its mapping of IDs to model nodes, and its per-action statistics."""
         skipped = [{"line": line.number, "text": line.text} for line in self.reader.skipped]
         return {
             "lines": self.reader.line_count,

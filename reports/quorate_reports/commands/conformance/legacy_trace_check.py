@@ -68,7 +68,8 @@ def adapter_from_options(options: TraceCheckOptions) -> type[Adapter]:
 
 
 class TraceCheckCommand(CheckLogCommand):
-    """A `check-log` whose JSON names the model as it was typed and lists the state count after each event."""
+    """The legacy form of `check-log`. Its JSON report names the model as it was typed and, if the log conforms, lists
+    the number of possible states after each event."""
 
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)

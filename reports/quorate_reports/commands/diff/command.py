@@ -15,7 +15,7 @@ from quorate.data.verdict import exit_code, worst_verdict
 from quorate.host import shell
 from quorate.language.loading.finder import find_function
 from quorate_reports.cli.git_revisions import open_model
-from quorate_reports.commands.diff.options import DiffOptions, instantiate
+from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
@@ -27,12 +27,14 @@ VerdictChanges: TypeAlias = Mapping[str, tuple[str, str]]
 
 def compare_models(options: DiffOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool]) -> int:
     """Compare two models and return the exit code: 0 if they have the same nontrivial behavior, the new version's code
-    if a changed property fails, and otherwise 10."""
+    if a property whose verdict changed fails, and otherwise 10."""
     limits = {**options.limits, "interrupted": interrupted}
     mapping = find_function(options.mapping) if options.mapping else None
     with ExitStack() as stack:
         specs = (options.old, options.new)
-        old, new = instantiate([stack.enter_context(open_model(spec, options.faults)) for spec in specs], options)
+        old, new = instantiate_models(
+            [stack.enter_context(open_model(spec, options.faults)) for spec in specs], options
+        )
         builds = [stack.enter_context(ModelBuild(model)) for model in (old, new)]
         # The states are compared too, so symmetry reduction and early exit must not skip any.
         before, after = [quorate.check(build, keep_going=True, symmetry=False, **limits) for build in builds]

@@ -65,8 +65,8 @@ class DiffOptions:
         }
 
 
-def instantiate(models: Sequence[type[Model]], options: DiffOptions) -> list[Model]:
-    """Instantiate each model with the `-p` values that it declares. A parameter that no model declares is an error."""
+def instantiate_models(models: Sequence[type[Model]], options: DiffOptions) -> list[Model]:
+    """Instantiate each model with the `-p` options that apply to it. An option that applies to none is an error."""
     names = {text: text.partition("=")[0].strip() for text in options.parameters}
     instances = []
     for model in models:

@@ -38,8 +38,8 @@ class DiffReportWriter:
             "same": diff.same,
             "refines": diff.refines,
             "common": diff.common,
-            "gained": _side_to_data(diff.gained),
-            "lost": _side_to_data(diff.lost),
+            "gained": _diff_side_to_data(diff.gained),
+            "lost": _diff_side_to_data(diff.lost),
             "bounded": list(diff.bounded),
             **details,
             "exit_code": int(code),
@@ -54,8 +54,8 @@ class DiffReportWriter:
         self.page.blank()
         write_details()
         self._write_summary(diff)
-        self._write_example("gained", diff.gained, self.options.new, new)
-        self._write_example("lost", diff.lost, self.options.old, old)
+        self._write_example_trace("gained", diff.gained, self.options.new, new)
+        self._write_example_trace("lost", diff.lost, self.options.old, old)
         self.page.blank()
         self.page.verbatim(f"reproduce: {self.reproduce}")
 
@@ -83,7 +83,7 @@ class DiffReportWriter:
                 note = "from states that both reach"
                 self.page.line(f"{title}: ", (printable(action), BAD), f", {pluralize(steps, 'step')} {note}", indent=2)
 
-    def _write_example(self, title: str, side: Side, spec: str, model: Model | None) -> None:
+    def _write_example_trace(self, title: str, side: Side, spec: str, model: Model | None) -> None:
         """Write and save the trace that only one version has, if any. `spec` and `model` identify that version."""
         if side.trace is None:
             return
@@ -100,7 +100,7 @@ class DiffReportWriter:
             self.errors.line(("error: ", BAD), failure, wraps=False)
 
 
-def _side_to_data(side: Side) -> dict[str, Any]:
+def _diff_side_to_data(side: Side) -> dict[str, Any]:
     return {
         "states": side.states,
         "steps": side.steps,

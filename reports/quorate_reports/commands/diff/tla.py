@@ -13,7 +13,7 @@ from quorate.analyses.diff.tla.variable_matching import SpecCorrespondence
 from quorate.data.errors import Exit, join_names
 from quorate.language.loading.finder import find_function
 from quorate_reports.cli.git_revisions import open_model
-from quorate_reports.commands.diff.options import DiffOptions, instantiate
+from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.values import printable
@@ -27,7 +27,7 @@ def compare_specification(
     limits = options.limits
     mapping = find_function(options.mapping) if options.mapping else None
     with open_model(options.new, options.faults) as model_class:
-        (model,) = instantiate([model_class], options)
+        (model,) = instantiate_models([model_class], options)
 
         def explore_spec(model_states: int) -> SpecificationGraph:
             return dump_state_graph(

@@ -81,7 +81,7 @@ class BackgroundCheck:
     def status(self) -> CheckStatus:
         """Return the check's current progress, or its verdict and traces once it has finished."""
         if self.result is not None:
-            return CheckStatus.finished(self.result, collect_traces(self.result))
+            return CheckStatus.from_result(self.result, collect_traces(self.result))
         if self.error is not None:
             return CheckStatus(False, f"the background check could not run: {printable(self.error.message)}", "bad")
         if self.progress is None:

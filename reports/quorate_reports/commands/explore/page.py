@@ -19,7 +19,7 @@ from quorate.language.state import State
 from quorate_reports.html.interactive_walk import ChoicePath, ModelExplorer, format_path
 from quorate_reports.html.jinja_env import embedded_json, load_template, render_page
 from quorate_reports.html.state_table import build_state_tables
-from quorate_reports.html.trace_drawing import walk_markup
+from quorate_reports.html.trace_drawing import walk_to_inline_svg
 from quorate_reports.text.result import format_headline
 from quorate_reports.text.values import format_step, format_value, printable
 from quorate_reports.text.wording import CSS_CLASSES, WITNESS_KINDS, trace_headline, verdict_style
@@ -50,7 +50,7 @@ class EvalResult:
 
 @dataclass(frozen=True)
 class TraceLink:
-    """A link to the last state of a trace that the background check found, labeled with the trace's claim."""
+    """A link to the final state of a counterexample or witness that the background check found."""
 
     claim: str
     is_good: bool
@@ -68,13 +68,13 @@ class CheckStatus:
     traces: tuple[Trace, ...] = ()
 
     @staticmethod
-    def finished(result: CheckResult, traces: Sequence[Trace]) -> CheckStatus:
+    def from_result(result: CheckResult, traces: Sequence[Trace]) -> CheckStatus:
         return CheckStatus(False, format_headline(result), CSS_CLASSES[verdict_style(result.verdict)], tuple(traces))
 
 
 @dataclass(frozen=True)
 class PageRequest:
-    """A parsed explorer URL. It requests the page for `path`, or only the background status if `is_page` is false."""
+    """A parsed explorer URL: a request for the state at `path` or, unless `is_page`, for the check's status only."""
 
     is_page: bool
     path: str
@@ -97,7 +97,7 @@ def handle_request(explorer: ModelExplorer, request: PageRequest) -> tuple[int, 
 
 def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str, status: CheckStatus | None) -> str:
     """Render the page for the state at the end of `path`. Raises UsageError if the model has no such path."""
-    run = explorer.follow(path)
+    run = explorer.follow_path(path)
     trace = explorer.trace(run)
     last = len(run.steps)
     state, before = trace.shown(last), trace.shown(last - 1) if last else None
@@ -106,7 +106,7 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
     failures = [route for route in map(explorer.find_path, traces) if route is not None]
     calls = ["start" if len(explorer.initial_states) == 1 else f"start {path[0] + 1}"]
     calls += [format_step(step) for step in trace.steps[1:]]
-    return _render(
+    return _render_html(
         "explore.html",
         explorer.model,
         path=format_path(path),
@@ -122,7 +122,7 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
         properties=values,
         expression=expression,
         answer=evaluate_expression(explorer.model, run.last_state, expression) if expression else None,
-        drawing=walk_markup(trace, is_violation=any(value.tone == "bad" for value in values)),
+        drawing=walk_to_inline_svg(trace, is_violation=any(value.tone == "bad" for value in values)),
         data=embedded_json(state),
         status=render_check_status(explorer, status, expression),
         leads_to_violation=lambda target: any(route[: len(target)] == target for route in failures),
@@ -140,13 +140,15 @@ def render_start_page(explorer: ModelExplorer, expression: str, status: CheckSta
         )
         for index, state in enumerate(states)
     ]
-    return _render(
+    return _render_html(
         "start.html", explorer.model, starts=choices, status=render_check_status(explorer, status, expression)
     )
 
 
 def render_error_page(explorer: ModelExplorer, error: QuorateError) -> str:
-    return _render("error.html", explorer.model, message=printable(error.message), hint=printable(error.hint or ""))
+    return _render_html(
+        "error.html", explorer.model, message=printable(error.message), hint=printable(error.hint or "")
+    )
 
 
 def render_check_status(explorer: ModelExplorer, status: CheckStatus | None, expression: str = "") -> Markup:
@@ -169,7 +171,7 @@ def explorer_url(path: ChoicePath, expression: str = "") -> str:
 
 
 def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
-    """Evaluate a user's expression in a state. An invalid or failing expression gives a refused result."""
+    """Evaluate a user's expression in a state. If it is invalid or fails, return a result with `is_error` set."""
     if len(text) > MAX_EXPR_CHARS:
         return EvalResult(f"the expression is longer than {MAX_EXPR_CHARS:,} characters", is_error=True)
     try:
@@ -215,7 +217,7 @@ def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: 
     return PropertyValue(printable(name), label, "true" if value else "false", tone, explanation)
 
 
-def _render(template: str, model: Model, **values: Any) -> str:
+def _render_html(template: str, model: Model, **values: Any) -> str:
     name = printable(type(model).__name__)
     parameters = [(printable(key), format_value(value)) for key, value in model.parameter_values.items()]
     values |= {"title": f"{name}: explore", "model": name, "parameters": parameters}

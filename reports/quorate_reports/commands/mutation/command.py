@@ -103,7 +103,7 @@ class MutateCommand:
             progress.clear()
         passed = score.kill_ratio is not None and score.kill_ratio >= (min_score or 0)
         if options.survivors is not None:
-            passed = passed and not self._count_unexplained(score)
+            passed = passed and not self._count_unexplained_mutants(score)
         code = Exit.HOLDS if passed else Exit.VACUOUS
         if is_json(options.format):
             self.page.verbatim(json.dumps(self._to_data(score, code), indent=2))
@@ -115,7 +115,7 @@ class MutateCommand:
         """Return the documented reason why a mutant survives, or None if there is none or it did not survive."""
         return self.accepted.reason_for(result.mutant) if result.status in ("survived", "unknown") else None
 
-    def _count_unexplained(self, score: MutationScore) -> int:
+    def _count_unexplained_mutants(self, score: MutationScore) -> int:
         return sum(r.status in ("survived", "unknown") and self._survival_reason(r) is None for r in score.results)
 
     def _show_progress(self, line: StatusLine, result: MutantResult) -> None:
@@ -198,11 +198,11 @@ class MutateCommand:
             page.line(("why: ", DIM), printable(explanation), indent=4)
 
     def _write_survivor_mismatches(self, score: MutationScore) -> None:
-        """Report the survivors that the `--survivors` file lacks, and its stale entries."""
+        """Report surviving mutants that the `--survivors` file omits, and entries in it that match no survivor."""
         path = self.options.survivors
         if path is None:
             return
-        unexplained = self._count_unexplained(score)
+        unexplained = self._count_unexplained_mutants(score)
         if unexplained:
             message = f"{pluralize(unexplained, 'survivor')} without a reason in {path}"
             self.page.line(("unexplained: ", BAD), message, wraps=False)

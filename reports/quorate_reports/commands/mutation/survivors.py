@@ -23,7 +23,7 @@ MutantKey: TypeAlias = tuple[str, str, str]
 
 @dataclass(frozen=True)
 class AcceptedSurvivors:
-    """The reason for each accepted survivor, and the `parameters` and `max_mutants` with which to run the mutants."""
+    """The mutants that are allowed to survive, each with a reason, and the settings for the mutation run."""
 
     reasons: Mapping[MutantKey, str] = field(default_factory=dict)
     parameters: Mapping[str, str] = field(default_factory=dict)

@@ -72,7 +72,7 @@ def _validate_file_name(file: Path) -> None:
 def _copy_protocol(
     folder: Path, name: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
-    """Write the copy, and run its suite once to record the baseline."""
+    """Copy a bundled protocol into a folder, and run its test suite once to record the expected results."""
     from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
     from quorate_reports.commands.suite.command import TestCommand, TestOptions
 
@@ -88,7 +88,7 @@ def _copy_protocol(
         # Delete the baseline, or an unfinished search would become the expected result.
         (folder / "quorate.lock").unlink(missing_ok=True)
         errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
-        errors.line(f"help: {shell.in_folder(str(folder), 'quorate test --update')}", indent=2, wraps=False)
+        errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
         return code
     page.line(f"Wrote {folder}, a copy of {name}:")
     for path in (*files, "quorate.lock"):
@@ -96,7 +96,7 @@ def _copy_protocol(
             page.verbatim(str(path), indent=2)
     page.blank()
     page.line(f"The model is {copied_model_spec(find_model(name))}.")
-    page.verbatim(f"Verify it after each edit:  {shell.in_folder(str(folder), 'quorate test')}")
+    page.verbatim(f"Verify it after each edit:  {shell.with_working_dir(str(folder), 'quorate test')}")
     return Exit.HOLDS
 
 

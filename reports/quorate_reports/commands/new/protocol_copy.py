@@ -41,14 +41,14 @@ def protocol_files(name: str) -> dict[PurePosixPath, str]:
         raise UsageError(f"{name} belongs to another package, and cannot be copied", hint="copy its files by hand")
     suite, suite_models = _extract_suite(name)
     modules = _import_closure({cls.__module__ for cls in (model, *suite_models)})
-    files = {_path_in_copy(module): _relocate(source) for module, source in modules.items()}
+    files = {_path_in_copy(module): _relocate_refs(source) for module, source in modules.items()}
     for package in {parent for path in files for parent in path.parents if parent.name}:
         files.setdefault(package / "__init__.py", _generate_init(package, model))
     return {**dict(sorted(files.items())), PurePosixPath(SUITE_FILENAME): suite, PurePosixPath(".gitignore"): GITIGNORE}
 
 
 def copied_model_spec(model: type[Model]) -> str:
-    """Return the `FILE:CLASS` spec that a shipped model has in the copy."""
+    """Return the `FILE:CLASS` name of a bundled model within the user's copy of its protocol."""
     return f"{_path_in_copy(model.__module__)}:{model.__name__}"
 
 
@@ -114,13 +114,13 @@ def _module_file(module: str) -> Path:
 
 
 def _path_in_copy(module: str) -> PurePosixPath:
-    parts = _relocate(module).split(".")
+    parts = _relocate_refs(module).split(".")
     is_package = _module_file(module).name == "__init__.py"
     return PurePosixPath(*parts, "__init__.py") if is_package else PurePosixPath(*parts).with_suffix(".py")
 
 
-def _relocate(text: str) -> str:
-    """Make references to the shipped packages refer to the copy."""
+def _relocate_refs(text: str) -> str:
+    """Rewrite references to the bundled packages so that they point into the user's copy."""
     return text.replace(f"{MODELS_PKG}.", "").replace(LIBRARY_PKG, "invariants")
 
 
@@ -130,4 +130,4 @@ def _generate_init(package: PurePosixPath, model: type[Model]) -> str:
         docstring = "The properties that the model must satisfy." if package.name == "invariants" else "Shared models."
         return f'"""{docstring}"""\n'
     name = model.__name__
-    return f'"""The model {name}."""\n\nfrom {_relocate(model.__module__)} import {name}\n\n__all__ = ["{name}"]\n'
+    return f'"""The model {name}."""\n\nfrom {_relocate_refs(model.__module__)} import {name}\n\n__all__ = ["{name}"]\n'

@@ -30,16 +30,16 @@ def curves_to_svg(title: str, x_label: str, curves: Sequence[Curve], format_y: C
     x_min, x_max = min(xs), max(max(xs), min(xs) + 1)
     y_max = _round_axis_limit(max((high for points in finite for _, _, high in points), default=1.0))
 
-    def project(x: float, y: float) -> str:
+    def to_pixels(x: float, y: float) -> str:
         return f"{LEFT + WIDTH * (x - x_min) / (x_max - x_min):.1f},{TOP + HEIGHT * (1 - y / y_max):.1f}"
 
     height = TOP + HEIGHT + BOTTOM + LEGEND_ROW * len(curves)
     body = [f'<rect class="ground" width="{LEFT + WIDTH + 30}" height="{height}"/>']
     body.append(f'<text class="title" x="20" y="30">{escape(title)}</text>')
-    body += _axes(x_min, x_max, y_max, x_label, format_y)
+    body += _draw_axes(x_min, x_max, y_max, x_label, format_y)
     for index, (curve, points) in enumerate(zip(curves, finite, strict=True)):
         color = CURVE_COLORS[index % len(CURVE_COLORS)]
-        upper, lower = ([project(x, values[side]) for x, *values in points] for side in (1, 0))
+        upper, lower = ([to_pixels(x, values[side]) for x, *values in points] for side in (1, 0))
         body.append(f'<polygon class="{color} band" points="{" ".join([*upper, *reversed(lower)])}"/>')
         body += [
             f'<polyline class="{color}" points="{" ".join(side)}"/>'
@@ -47,7 +47,7 @@ def curves_to_svg(title: str, x_label: str, curves: Sequence[Curve], format_y: C
         ]
         for x, low, high in points:
             value = format_y(low) if format_y(low) == format_y(high) else f"{format_y(low)} to {format_y(high)}"
-            center = project(x, high).replace(",", '" cy="')
+            center = to_pixels(x, high).replace(",", '" cy="')
             body.append(f'<circle class="{color}" cx="{center}" r="3"><title>{x:g}: {value}</title></circle>')
         y = TOP + HEIGHT + BOTTOM + LEGEND_ROW * index
         body.append(f'<line class="{color}" x1="{LEFT}" x2="{LEFT + 24}" y1="{y - 4}" y2="{y - 4}"/>')
@@ -60,7 +60,9 @@ def curves_to_svg(title: str, x_label: str, curves: Sequence[Curve], format_y: C
     )
 
 
-def _axes(x_min: float, x_max: float, y_max: float, x_label: str, format_y: Callable[[float], str]) -> Iterator[str]:
+def _draw_axes(
+    x_min: float, x_max: float, y_max: float, x_label: str, format_y: Callable[[float], str]
+) -> Iterator[str]:
     for tick in range(5):
         y = TOP + HEIGHT * (1 - tick / 4)
         yield f'<line class="axis" x1="{LEFT}" x2="{LEFT + WIDTH}" y1="{y}" y2="{y}"/>'

@@ -17,7 +17,7 @@ from quorate_reports.text.values import format_value, printable
 
 @dataclass(frozen=True)
 class AnswerView:
-    """The template data for one answer."""
+    """The HTML template data for one computed probability or expected step count."""
 
     name: str
     value: str

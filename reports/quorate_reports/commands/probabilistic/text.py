@@ -84,7 +84,7 @@ def _write_bar_chart(page: TextPage, answer: Answer) -> None:
 def format_answer(answer: Answer) -> str:
     """Format an answer, as in `40.74 % (11/27)`, `4.5 steps on average` or `between 10 % and 50 %`."""
     minimum, maximum = answer.least, answer.greatest
-    suffix = _within_suffix(answer)
+    suffix = _step_bound_suffix(answer)
     if answer.kind == "expected":
         if minimum.low == math.inf:
             return "infinite on average, because the goal may never be reached"
@@ -118,14 +118,14 @@ def _format_cell(answer: Answer) -> str:
     return low if low == high else f"{low} to {high}"
 
 
-def _within_suffix(answer: Answer) -> str:
+def _step_bound_suffix(answer: Answer) -> str:
     if answer.within is None:
         return ""
     return f" within {pluralize(answer.within, _step_unit(answer))}"
 
 
 def _step_unit(answer: Answer) -> str:
-    """Return the name of the counted unit: `step`, `next_round step` or `tick`."""
+    """Return the unit in which a query counts steps, such as `step`, `next_round step` or `tick`."""
     return answer.counted if answer.counted == "tick" else f"{printable(answer.counted)} step".strip()
 
 

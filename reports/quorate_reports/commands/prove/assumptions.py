@@ -26,12 +26,12 @@ PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement"}
 
 def write_assumptions(page: TextPage, result: ProofResult) -> None:
     """Write the bounds that a proof assumes, and the failures and properties that it does not cover."""
-    for line in (*_bound_lines(result.bounds), *_failure_lines(result), *skipped_lines(result.skipped)):
+    for line in (*_bound_lines(result.bounds), *_failure_lines(result), *skipped_property_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
 
 
-def skipped_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
-    """Return the line that names the skipped properties by kind, if there are any."""
+def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
+    """Return a report line that lists the skipped properties by kind, or no lines if none were skipped."""
     groups: dict[str, list[str]] = {}
     for prop in skipped:
         groups.setdefault(PROPERTY_KIND_LABELS.get(prop.kind, "liveness"), []).append(printable(prop.name))

@@ -32,12 +32,12 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded
+from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
-from quorate_reports.commands.prove.assumptions import skipped_lines
+from quorate_reports.commands.prove.assumptions import skipped_property_lines
 from quorate_reports.commands.prove.lemmas import lemma_search_exit_code, lemma_search_to_data, write_lemma_search
 from quorate_reports.commands.prove.save_lemmas import save_lemmas, validate_save_path
 from quorate_reports.commands.prove.text import write_proof, write_proof_headline
@@ -152,7 +152,7 @@ class ProveCommand:
 
     def run(self) -> int:
         model = load_with_faults(self.options.model, self.options.faults)
-        self.unbounded, assignments = split_unbounded(model, self.options.parameters)
+        self.unbounded, assignments = split_unbounded_params(model, self.options.parameters)
         points = parse_parameters(model, assignments)
         if points.swept:
             raise UsageError(
@@ -177,7 +177,7 @@ class ProveCommand:
     # -- modes
 
     def _run_induction(self, instance: Model, reproduce: str) -> int:
-        result: ProofResult = self._with_progress(
+        result: ProofResult = self._run_with_progress(
             quorate.prove,
             instance,
             properties=self.options.invariants or None,
@@ -185,7 +185,7 @@ class ProveCommand:
             without=self.options.without,
             unbounded=self.unbounded,
             for_any=self._free_parameters(instance),
-            lemma_time=self._lemma_time(),
+            lemma_time=self._lemma_time_budget(),
             **self.limits,
         )
         files = self._save_traces(counterexample_traces(result), reproduce, type(instance))
@@ -199,7 +199,7 @@ class ProveCommand:
         return result.exit_code
 
     def _run_bmc(self, instance: Model, reproduce: str) -> int:
-        result: CheckResult = self._with_progress(
+        result: CheckResult = self._run_with_progress(
             quorate.bounded_check,
             instance,
             properties=self.options.invariants or None,
@@ -213,12 +213,12 @@ class ProveCommand:
             data = check_to_data(result, reproduce=reproduce, files=files)
             self._write_json({**data, "skipped": skipped_to_data(names)})
         else:
-            remarks = skipped_lines(names)
+            remarks = skipped_property_lines(names)
             write_bmc_report(self.page, result, remarks, reproduce=reproduce, files=files, quiet=self.options.quiet)
         return result.exit_code
 
     def _run_lemma_search(self, instance: Model, reproduce: str) -> int:
-        search = self._with_progress(
+        search = self._run_with_progress(
             quorate.find_lemmas,
             instance,
             properties=self.options.invariants or None,
@@ -234,7 +234,7 @@ class ProveCommand:
         self._save_lemmas(instance, search.lemmas)
         return lemma_search_exit_code(search)
 
-    def _with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
+    def _run_with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
         """Call `engine`, showing its progress on a live line unless `--quiet` is set."""
         show = None if self.options.quiet else lambda at: self.status.show(f"depth {at}" if isinstance(at, int) else at)
         try:
@@ -248,8 +248,8 @@ class ProveCommand:
         """Return the parameters to generalize over. Only the induction engine generalizes."""
         return free_parameters(instance, self.options.parameters) if self.mode == "--engine induction" else ()
 
-    def _lemma_time(self) -> float:
-        """Return the budget for lemma inference: 0 with `--without` or `--k`, whose effect inference would hide."""
+    def _lemma_time_budget(self) -> float:
+        """Return the seconds for lemma inference: 0 with `--without` or `--k`, since new lemmas would mask them."""
         if self.options.without or self.options.k is not None:
             return 0.0
         return float(self.limits.get("max_time", LEMMA_SECONDS))

@@ -64,7 +64,7 @@ def write_lemma_search(
 
 
 def lemma_search_exit_code(search: LemmaSearch) -> Exit:
-    """Return the exit code of the resulting proof or, without a proof, one that shows whether lemmas were found."""
+    """Return the proof's exit code. Without a proof, return HOLDS if lemmas were found and INCONCLUSIVE otherwise."""
     if search.proof is not None:
         return search.proof.exit_code
     return Exit.HOLDS if search.found else Exit.INCONCLUSIVE

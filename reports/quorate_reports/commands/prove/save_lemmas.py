@@ -38,7 +38,8 @@ def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:
 
 
 def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -> str:
-    """Return module source for `lemmas`. Enums are module-qualified because it and the model import each other."""
+    """Return the source of a module that lists `lemmas` as `found`. Enums are written as `module.Enum` because this
+    module and the model import each other."""
     from quorate.analyses.prove.lemmas.bound_variables import enum_globals
 
     text = "\n\n".join(lemma.source for lemma in lemmas)
@@ -62,6 +63,6 @@ def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -
 
 
 def _importable_name(module: str) -> str:
-    """Return the name under which users import a module. One loaded from a file path has a prefixed internal name."""
+    """Return a module's importable name, without the internal prefix given to modules loaded from a file path."""
     file = getattr(sys.modules.get(module), "__file__", None)
     return Path(file).stem if file is not None and module.startswith(MODULE_PREFIX) else module

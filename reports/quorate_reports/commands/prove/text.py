@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from quorate.data.errors import join_names
-from quorate.data.reasons.parameterized import LemmasTimedOut, LemmasUnconfirmed, NotGeneralized, describe_failure
+from quorate.data.reasons.parameterized import LemmasTimedOut, LemmasUnconfirmed, OnlyInstanceProved, describe_failure
 from quorate.data.results import ProofResult, PropertyResult
 from quorate.data.verdict import (
     Holds,
@@ -58,7 +58,7 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
     if result.tried and not isinstance(result.verdict, Violated):
         if result.unbounded and not isinstance(result.verdict, Proved):
             page.line(
-                (f"proved {format_scope(result)}: {join_names(generalized_names(result))}", DIM), indent=2, hang=2
+                (f"proved {format_scope(result)}: {join_names(generalized_properties(result))}", DIM), indent=2, hang=2
             )
         if result.refused or result.why_no_lemmas is None:
             page.line((_explain_not_parameterized(result), DIM), indent=2, hang=2)
@@ -94,7 +94,7 @@ def proof_headline(result: ProofResult) -> str:
         case Proved() | Holds() | HoldsWithinBounds():
             names = [printable(item.name) for item in result.properties]
             subject = f"{names[0]} is" if len(names) == 1 else f"{len(names)} properties are"
-            general = generalized_names(result)
+            general = generalized_properties(result)
             caveat = format_assumptions(item.proof for item in result.properties)
             if not general or is_fully_parameterized(result):
                 return f"{subject} proved {format_scope(result) if general else 'for runs of any length'}{caveat}"
@@ -102,7 +102,7 @@ def proof_headline(result: ProofResult) -> str:
             return f"{subject} proved, {subset} {format_scope(result)}{caveat}"
 
 
-def generalized_names(result: ProofResult) -> list[str]:
+def generalized_properties(result: ProofResult) -> list[str]:
     """Return the names of the properties that are proved for all values of the unbounded parameters."""
     proved = [item for item in result.properties if item.proof is not None and item.proof.for_any]
     # Without unbounded parameters, `for_any` only means that the proof used unbounded integers.
@@ -152,19 +152,20 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
             page.line(printable(lemma.sentence), indent=2, hang=2)
             page.line((printable(lemma.condition), BOLD), indent=6, hang=2)
     # An unblocked CTI is not reported here; `_write_unproved` shows it with its trace.
-    if isinstance(result.why_no_lemmas, NotGeneralized | LemmasTimedOut | LemmasUnconfirmed) and not result.refused:
+    if isinstance(result.why_no_lemmas, OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) and not result.refused:
         page.blank()
         text = printable(describe_failure(result.why_no_lemmas))
         # Do not capitalize a message that starts with a property name.
         page.line(
-            f"{text if isinstance(result.why_no_lemmas, NotGeneralized) else text[:1].upper() + text[1:]}.", indent=2
+            f"{text if isinstance(result.why_no_lemmas, OnlyInstanceProved) else text[:1].upper() + text[1:]}.",
+            indent=2,
         )
         page.line(_inference_hint(result.why_no_lemmas), indent=2)
 
 
-def _inference_hint(failure: NotGeneralized | LemmasTimedOut | LemmasUnconfirmed) -> str:
+def _inference_hint(failure: OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) -> str:
     """Suggest a next step after lemma inference has failed."""
-    if isinstance(failure, NotGeneralized) and failure.action:
+    if isinstance(failure, OnlyInstanceProved) and failure.action:
         return f"Write an invariant for what {printable(failure.action)} relies on, and add it to `lemmas`."
     return "Raise `--max-time` to search for more lemmas."
 
@@ -205,7 +206,7 @@ def _write_proof_table(page: TextPage, result: ProofResult) -> None:
 
 
 def _format_dependencies(proof: Proof, numbers: Mapping[str, int]) -> str:
-    """Format the lemmas of a proof as row ranges such as `1, 4-7`, followed by the names of any not in the table."""
+    """Format the lemmas that a proof uses as table row numbers (`1, 4-7`), or by name if they have no row."""
     rows = sorted(numbers[name] for name in proof.lemmas if name in numbers)
     runs: list[list[int]] = []
     for number in rows:
@@ -229,7 +230,7 @@ def _format_by_status(items: Sequence[PropertyResult]) -> str:
 
 
 def _is_undecided(item: PropertyResult) -> bool:
-    """Return True if a proof was skipped or decided nothing, so that only its reason can be reported."""
+    """Return True if a property's proof was skipped, or if its result is unknown for every action."""
     proof = item.proof or SKIPPED
     return proof.status in ("unknown", "skipped") and all(action.status == "unknown" for action in proof.actions)
 
@@ -249,7 +250,7 @@ def _write_unproved(page: TextPage, item: PropertyResult) -> None:
         write_trace(page, item.verdict.trace)
     elif proof.cti is not None:
         page.blank()
-        page.line(_cti_prompt(proof.cti), indent=2, hang=0)
+        page.line(_cti_introduction(proof.cti), indent=2, hang=0)
         page.blank()
         write_trace(page, proof.cti.trace)
         if proof.cti.reachable is not False or proof.cti.contradicts:
@@ -257,8 +258,8 @@ def _write_unproved(page: TextPage, item: PropertyResult) -> None:
             page.line((printable(proof.cti.finding), BOLD), indent=2, hang=0)
 
 
-def _cti_prompt(cti: Induction) -> str:
-    """Return the sentence that introduces a counterexample to induction, depending on whether it is reachable."""
+def _cti_introduction(cti: Induction) -> str:
+    """Return the sentence that introduces a counterexample to induction; its wording depends on reachability."""
     advice = "add an invariant that excludes it to `lemmas`:"
     if cti.reachable is None:
         return f"Counterexample to induction. If its first state is unreachable, {advice}"

@@ -87,11 +87,11 @@ class ReceiptCommand:
         if self.options.verify:
             path = Path(self.options.model) if self.options.model is not None else find_latest_receipt(RECEIPT_FILE)
             saved = read_receipt(path)
-            mismatches = find_mismatches(saved, lambda: self._rebuild(saved))
+            mismatches = find_mismatches(saved, lambda: self._rebuild_receipt(saved))
             return write_verdict(self.page, path, saved, mismatches, is_json=self.options.format == "json")
         if self.options.model is None:
             raise UsageError("MODEL is missing", hint="see quorate receipt --help")
-        receipt = self._build(self.options)
+        receipt = self._build_receipt(self.options)
         reproduce = shell_command("receipt", self.options)
         # Store POSIX syntax, because `--verify` parses the command again, possibly on another platform.
         stored = shell_command("receipt", self.options, syntax="posix")
@@ -116,13 +116,13 @@ class ReceiptCommand:
                 assert_never(self.options.format)
         return int(receipt.exit_code)
 
-    def _rebuild(self, saved: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _rebuild_receipt(self, saved: Mapping[str, Any]) -> Mapping[str, Any]:
         """Rerun the command stored in a saved receipt, and return the new receipt as JSON data."""
         options = parse_options(ReceiptOptions, "receipt", stored_arguments(saved))
         reject_outside_paths([split_spec(options.model or "")[0], *options.code])
-        return receipt_to_data(self._build(options), saved["reproduce"])
+        return receipt_to_data(self._build_receipt(options), saved["reproduce"])
 
-    def _build(self, options: ReceiptOptions) -> Receipt:
+    def _build_receipt(self, options: ReceiptOptions) -> Receipt:
         assert options.model is not None
         model = find_model(options.model)
         points = parse_parameters(model, options.parameters)

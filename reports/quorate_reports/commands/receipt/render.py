@@ -7,7 +7,7 @@ from typing import Any
 
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.reasons import receipt_caveats, receipt_findings
-from quorate_reports.commands.receipt.rows import ReceiptRow, finding_topic, receipt_rows
+from quorate_reports.commands.receipt.rows import ReceiptRow, receipt_rows, topic_of_finding
 from quorate_reports.formats.proof_json import assumptions_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import format_parameters, printable
@@ -83,7 +83,7 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
         "rows": [{"topic": row.topic, "good": row.is_clean, "says": row.summary} for row in receipt_rows(receipt)],
         "doubts": [
             {
-                "topic": finding_topic(finding),
+                "topic": topic_of_finding(finding),
                 "kind": receipt_findings.STORED_KINDS[type(finding)],
                 "says": receipt_findings.describe_finding(finding),
                 "help": receipt_findings.finding_hint(finding),

@@ -21,7 +21,7 @@ from quorate.data.reasons.receipt_findings import (
 )
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
-from quorate_reports.commands.prove.text import format_scope, generalized_names, is_fully_parameterized
+from quorate_reports.commands.prove.text import format_scope, generalized_properties, is_fully_parameterized
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, pluralize
 
@@ -62,14 +62,14 @@ def receipt_rows(receipt: Receipt) -> list[ReceiptRow]:
     ]
 
 
-def finding_topic(finding: ReceiptFinding) -> ReceiptTopic:
+def topic_of_finding(finding: ReceiptFinding) -> ReceiptTopic:
     if isinstance(finding, ConformanceFinding):
         return "code"
     return "teeth" if isinstance(finding, MUTATION_FINDINGS) else "design"
 
 
 def _build_row(receipt: Receipt, topic: ReceiptTopic, summary: str) -> ReceiptRow:
-    findings = [f for f in receipt.findings if finding_topic(f) == topic]
+    findings = [f for f in receipt.findings if topic_of_finding(f) == topic]
     hints = dict.fromkeys(hint for f in findings if (hint := finding_hint(f)) is not None)
     return ReceiptRow(topic, printable(summary), tuple(printable(describe_finding(f)) for f in findings), tuple(hints))
 
@@ -85,7 +85,7 @@ def _summarize_check(receipt: Receipt) -> str:
 
 def _summarize_proof(proof: ProofResult) -> str:
     """Return a clause that states what was proved for all parameter values, or "" if nothing was."""
-    names = generalized_names(proof)
+    names = generalized_properties(proof)
     proofs = [item.proof for item in proof.properties if item.proof is not None and item.proof.for_any]
     bounds = list(dict.fromkeys(bound for item in proofs for bound in item.bounds))
     scope = format_scope(proof) + format_assumptions(proofs) + (f" (bounds: {join_names(bounds)})" if bounds else "")

@@ -16,7 +16,7 @@ from quorate.data.errors import NothingCheckedError, UsageError
 
 
 def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
-    """Run the tests in `files`. Raise UsageError if pytest cannot, and NothingCheckedError if there are no tests."""
+    """Run pytest on `files`. Raise UsageError if it cannot run them, and NothingCheckedError if they have no tests."""
     for file in files:
         if not file.is_file():
             raise UsageError(f"--code {file}: no such file", hint="pass a pytest file")
@@ -34,10 +34,10 @@ def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
             raise NothingCheckedError(f"pytest found no tests in {', '.join(map(str, files))}")
         output = (process.stdout or process.stderr).strip().splitlines()
         raise UsageError(f"pytest cannot run {', '.join(map(str, files))}", hint=output[-1] if output else None)
-    return [_parse_evidence(name.rpartition("/")[2], **record) for name, record in records.items()]
+    return [_parse_test_result(name.rpartition("/")[2], **record) for name, record in records.items()]
 
 
-def _parse_evidence(test: str, outcome: str, noted: dict[str, Any] | None) -> ConformanceEvidence:
+def _parse_test_result(test: str, outcome: str, noted: dict[str, Any] | None) -> ConformanceEvidence:
     if noted is None:
         return ConformanceEvidence(test, outcome)
     return ConformanceEvidence(

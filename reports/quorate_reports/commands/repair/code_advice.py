@@ -1,4 +1,4 @@
-"""Translation of a model repair into an English sentence about the implementation that is tested against the model."""
+"""Advice, in English, on how to apply a model's repair to the real code that the model describes."""
 
 from __future__ import annotations
 

@@ -98,11 +98,11 @@ class RepairCommand:
             return int(code)
         # Reuse the repair that was last reported under this number, unless the files have changed since.
         saved = load_saved_repair(self.report_path, self.reproduce, self.options.apply)
-        self._apply(self._select_repair(self._search(), self.options.apply) if saved is None else saved)
+        self._apply_repair(self._select_repair(self._search(), self.options.apply) if saved is None else saved)
         return int(Exit.HOLDS)
 
     def _write_code_advice(self, result: MendResult) -> None:
-        """Describe the best repair in terms of the implementation, if the model has a conformance test."""
+        """Explain how to apply the best repair to the real code, if a conformance test links it to the model."""
         advice, test = describe_code_change(result.changes[0]), find_conformance_test(result.model, Path())
         if advice is not None and test is not None:
             self.page.blank()
@@ -139,7 +139,7 @@ class RepairCommand:
             raise UsageError(f"there is no repair {number}", hint=hint)
         return result.changes[number - 1].files
 
-    def _apply(self, files: Sequence[FileChange]) -> None:
+    def _apply_repair(self, files: Sequence[FileChange]) -> None:
         """Write a repair to the source files and print its diff."""
         for file in files:
             diff = file.diff()

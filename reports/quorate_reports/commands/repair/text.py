@@ -70,7 +70,7 @@ def write_repairs(page: TextPage, result: MendResult) -> None:
 
 
 def describe_tradeoff(change: Mend) -> str:
-    """Describe what a repair requires of the real system, or which good behavior it loses."""
+    """Describe a repair's cost: what it demands of the real system, or which valid behavior it rules out."""
     if change.cost:
         return TRADEOFF_TEXTS[change.cost]
     if change.lost:

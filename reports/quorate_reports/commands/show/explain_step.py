@@ -38,7 +38,8 @@ def write_attempts(page: TextPage, attempts: list[tuple[Attempt, dict[str, Any]]
 
 
 def attempts_to_data(attempts: list[tuple[Attempt, dict[str, Any]]]) -> list[dict[str, Any]]:
-    """Convert attempts for JSON. `outcome` is "taken", "blocked", "cut" or "fails"; `state` is the successor."""
+    """Convert attempted steps to JSON data. `outcome` is "taken", "blocked", "cut" (by a bound) or "fails"; `state` is
+    the successor."""
     return [_attempt_to_data(attempt) for attempt, _ in attempts]
 
 

@@ -111,7 +111,8 @@ def find_latest_trace(folder: Path) -> Path:
 
 
 def _try_replay(trace: Trace, spec: str | None, faults: FaultBudgets | None, errors: TextPage) -> TraceReplay | None:
-    """Replay a trace in `spec` or its own model. Without `spec`, an error only prints a note and returns None."""
+    """Replay a trace in the model `spec`. If `spec` is None, use the recorded model, and on an error print a note and
+    return None."""
     try:
         return replay_saved_trace(trace, *resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
     except QuorateError as error:

@@ -104,10 +104,10 @@ def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str
     # The baseline does not record whether its search was complete, but equal verdicts imply equal stopping points.
     if new.stopped_early or (changes and old.verdict in ("violated", "inconclusive")):
         return tuple(changes)
-    changes += [*_diff_properties(old, new), *_diff_actions(old, new), *_diff_levels(old, new)]
+    changes += [*_diff_properties(old, new), *_diff_actions(old, new), *_diff_states_per_depth(old, new)]
     for name, noun in (("terminal", "terminal state"), ("cut", "pruned step"), ("generated", "generated step")):
         if getattr(old, name) != getattr(new, name):
-            changes.append(_delta(getattr(old, name), getattr(new, name), noun))
+            changes.append(_format_delta(getattr(old, name), getattr(new, name), noun))
     if not changes and old.digest and old.digest != new.digest:
         changes.append("the reachable states changed, although their number at each depth did not")
     return (*changes, *_diff_coverage(old, new))
@@ -148,16 +148,18 @@ def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         elif after[1] and not before[1]:
             yield f"action {name} now fires"
         elif before[1] != after[1]:
-            yield f"action {name}: {_delta(before[1], after[1], 'step')}"
+            yield f"action {name}: {_format_delta(before[1], after[1], 'step')}"
 
 
-def _diff_levels(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
+def _diff_states_per_depth(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     pairs = zip_longest(old.levels, new.levels, fillvalue=0)
     changed = [(depth, before, after) for depth, (before, after) in enumerate(pairs, start=1) if before != after]
     for depth, before, after in changed[:MAX_LISTED_DEPTHS]:
-        yield f"{_delta(before, after, 'state')} at depth {depth}"
+        yield f"{_format_delta(before, after, 'state')} at depth {depth}"
     if len(changed) > MAX_LISTED_DEPTHS:
-        total = _delta(sum(old.levels), sum(new.levels), "state") if old.distinct != new.distinct else "no change"
+        total = (
+            _format_delta(sum(old.levels), sum(new.levels), "state") if old.distinct != new.distinct else "no change"
+        )
         yield f"changes at {pluralize(len(changed) - MAX_LISTED_DEPTHS, 'more depth')}; {total} in total"
 
 
@@ -174,7 +176,7 @@ def _diff_coverage(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
             yield f"condition {condition} changed from {before} to {after}"
 
 
-def _delta(old: int, new: int, noun: str) -> str:
+def _format_delta(old: int, new: int, noun: str) -> str:
     """Format a change in a count, as in `3 more states` or `1 fewer step`."""
     change = abs(new - old)
     return f"{change:,} {'more' if new > old else 'fewer'} {noun if change == 1 else noun + 's'}"

@@ -77,7 +77,8 @@ class SuiteEntry:
         return f"{command} --along {shell.quote(self.sequence)}" if self.engine == "sequence" else command
 
     def diff_command(self, revision: str) -> str | None:
-        """Return the `quorate diff` command against `revision`, or None unless this checks a model file."""
+        """Return the `quorate diff` command against a git `revision`, or None unless this entry runs `check` on a model
+        file."""
         if self.engine != "check" or not split_spec(self.spec)[0].endswith(".py"):
             return None
         bare = replace(self, properties=(), deadlock=False)
@@ -145,7 +146,7 @@ def disambiguate_names(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
 
 @dataclass(frozen=True)
 class Suite:
-    """A suite file and its checks. `protocol` is set for a shipped suite, which has no baseline."""
+    """A suite file and its checks. A bundled protocol's suite has `protocol` set to its name, and no baseline."""
 
     path: Path
     entries: tuple[SuiteEntry, ...]
@@ -199,7 +200,7 @@ def read_suite(path: Path) -> Suite:
 
 
 def _base_folder(path: Path) -> Path:
-    """Return the folder that a suite's paths are relative to: its own, or the working directory if it is piped."""
+    """Return the base for a suite's relative paths: the suite file's folder, or the working directory for a pipe."""
     return Path() if is_piped(path) else path.parent
 
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 SUITE_FILENAME = "quorate.toml"
 
 
-class NotAsExpected(AssertionError):  # noqa: N818 - pytest shows only the message
+class UnexpectedCheckResult(AssertionError):  # noqa: N818 - pytest shows only the message
     """A check's result differs from the expected one. The message includes the findings and any counterexample."""
 
 
@@ -50,7 +50,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_fixture_setup(fixturedef: Any, request: Any) -> Iterator[None]:
-    """Defer async fixtures and their dependents to the individual runs of a `schedules` test."""
+    """In a `schedules` test, postpone async fixtures and their dependents so that each run sets them up afresh."""
     # The literal duplicates `simulation.fixtures.SCHEDULES_TEST_ATTR` to avoid importing that module.
     if fixturedef.scope != "function" or not hasattr(getattr(request, "function", None), "quorate_in_schedules"):
         yield
@@ -167,11 +167,11 @@ class SuiteItem(pytest.Item):
             from quorate_reports.text.trace import trace_to_text
 
             lines += ["", trace_to_text(outcome.counterexample)]
-        raise NotAsExpected("\n".join([*lines, f"reproduce: {self.entry.command}"]))
+        raise UnexpectedCheckResult("\n".join([*lines, f"reproduce: {self.entry.command}"]))
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Show an unexpected result as its message alone, without a traceback."""
-        if isinstance(excinfo.value, NotAsExpected):
+        if isinstance(excinfo.value, UnexpectedCheckResult):
             return str(excinfo.value)
         return super().repr_failure(excinfo, style)
 

@@ -54,7 +54,7 @@ def outcome_exit_code(outcome: EntryOutcome) -> Exit:
 
 
 def list_findings(outcome: EntryOutcome) -> tuple[str, ...]:
-    """List an outcome's problems, then its baseline differences unless there is an unexpected counterexample."""
+    """Return a check's unmet expectations, plus its baseline differences unless it has an unexpected counterexample."""
     if outcome.problems and outcome.counterexample is not None:
         return outcome.problems
     return (*outcome.problems, *(f"baseline: {difference}" for difference in outcome.differences))
@@ -98,18 +98,18 @@ def format_junit(report: SuiteReport) -> str:
     tests = len(report.outcomes) + len(report.stale)
     totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.seconds:.3f}"'
     lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
-    lines.append(f"  <testsuite name={_attribute(report.suite)} {totals}>")
+    lines.append(f"  <testsuite name={_xml_attr(report.suite)} {totals}>")
     for outcome in report.outcomes:
-        case = f"classname={_attribute(_junit_classname(outcome.entry.model))} name={_attribute(outcome.entry.name)}"
+        case = f"classname={_xml_attr(_junit_classname(outcome.entry.model))} name={_xml_attr(outcome.entry.name)}"
         lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
         if not outcome.is_as_expected:
             details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
-            message = _attribute(list_findings(outcome)[0])
+            message = _xml_attr(list_findings(outcome)[0])
             lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
         lines.append("    </testcase>")
     for name in report.stale:
-        lines.append(f'    <testcase classname="baseline" name={_attribute(name)}>')
-        lines.append(f"      <failure message={_attribute(_stale_message(name))}/>")
+        lines.append(f'    <testcase classname="baseline" name={_xml_attr(name)}>')
+        lines.append(f"      <failure message={_xml_attr(_stale_message(name))}/>")
         lines.append("    </testcase>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
@@ -125,7 +125,7 @@ def _junit_classname(model: str) -> str:
     return ".".join(part for part in parts if portable_path(part).strip("./"))
 
 
-def _attribute(text: str) -> str:
+def _xml_attr(text: str) -> str:
     return quoteattr(_xml_safe(text))
 
 

@@ -15,7 +15,7 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
 from quorate.language.params import Constant, constant_to_data
 from quorate.language.properties.base import violates
 from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded
+from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate_reports.commands.suite.config import SuiteEntry, disambiguate_names, model_file, resolve_spec
 from quorate_reports.commands.suite.config_schema import format_parameter
 
@@ -74,14 +74,14 @@ class EntryOutcome:
 
 
 def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
-    """Expand sweeps into uniquely named entries. An entry whose model fails to load is kept, and fails when run."""
+    """Expand parameter sweeps into uniquely named checks. A model that cannot be loaded fails later, when run."""
     expanded = []
     for entry in entries:
         if entry.engine == "replay":
             expanded.append(entry)
             continue
         try:
-            unbounded, points = _parameter_points(entry, load_with_faults(entry.spec, entry.faults))
+            unbounded, points = _expand_parameters(entry, load_with_faults(entry.spec, entry.faults))
         except QuorateError:
             expanded.append(entry)
             continue
@@ -92,13 +92,13 @@ def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
 
 
 def validate_highlights(entries: Sequence[SuiteEntry]) -> None:
-    """Raise UsageError if a suite highlights a property that none of its models has."""
+    """Raise UsageError if a suite's `highlight` list names a property that none of its models has."""
     highlighted = list(dict.fromkeys(name for entry in entries for name in entry.highlight))
     defined: set[str] = set()
     for entry in (entry for entry in entries if entry.highlight):
         try:
             model = load_with_faults(entry.spec, entry.faults)
-            defined |= {prop.name for prop in model(**_parameter_points(entry, model)[1][0]).model_properties()}
+            defined |= {prop.name for prop in model(**_expand_parameters(entry, model)[1][0]).model_properties()}
         except QuorateError:
             # Running the check will report this error.
             return
@@ -126,7 +126,7 @@ def run_entry(
         if entry.engine == "replay":
             return replace(_replay_trace(entry), seconds=time.perf_counter() - start)
         model = load_with_faults(entry.spec, entry.faults)
-        unbounded, (point,) = _parameter_points(entry, model)
+        unbounded, (point,) = _expand_parameters(entry, model)
         limits = {"max_memory": memory, "threads": threads, **entry.limits}
         match entry.engine:
             case "check":
@@ -326,10 +326,10 @@ def _unmet_expectations(
     return tuple(problems)
 
 
-def _parameter_points(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], tuple[Mapping[str, Constant], ...]]:
-    """Return the parameters that a proof leaves unbounded, and each combination of values of the others."""
+def _expand_parameters(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], tuple[Mapping[str, Constant], ...]]:
+    """Return the names of the parameters set to `any` in a proof, and all value combinations of the other ones."""
     options = [f"{name}={value}" for name, value in entry.parameters.items()]
-    unbounded, fixed = split_unbounded(model, options) if entry.engine == "prove" else ((), options)
+    unbounded, fixed = split_unbounded_params(model, options) if entry.engine == "prove" else ((), options)
     return unbounded, parse_parameters(model, fixed).points
 
 

@@ -1,4 +1,4 @@
-"""The two tables of `quorate test`: results by property, and variants with an expected violation."""
+"""The two tables of `quorate test`: the verdict of each property, and the deliberately buggy model variants."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ LEGEND = {
 
 def write_results(page: TextPage, outcomes: Sequence[EntryOutcome]) -> None:
     """Write a heading for each configuration, followed by a row for each of its properties."""
-    groups = [(_check_heading(outcome), _check_rows(outcome, outcomes)) for outcome in outcomes]
+    groups = [(_heading_for_check(outcome), _rows_for_check(outcome, outcomes)) for outcome in outcomes]
     z3 = "z3" if any(row[4] for _, rows in groups for row in rows) else ""
     _write_table(page, ["  property", "states", "depth", "verdict", z3, "time"], groups, right_aligned={1, 2, 5})
     verdicts = {_unstyled_text(row[3]) for _, rows in groups for row in rows}
@@ -46,12 +46,12 @@ def write_variants(page: TextPage, variants: Sequence[tuple[str, Trace, Path | N
     _write_table(page, ["broken variant", "violates", "steps", "diagram"], [((), rows)], right_aligned={2})
 
 
-def _check_heading(outcome: EntryOutcome) -> TableRow:
+def _heading_for_check(outcome: EntryOutcome) -> TableRow:
     return ("✓ ", GOOD) if outcome.is_as_expected else ("✗ ", BAD), printable(outcome.entry.name)
 
 
-def _check_rows(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> list[TableRow]:
-    """Build the rows of one check. Only the first row shows the counts and the duration."""
+def _rows_for_check(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> list[TableRow]:
+    """Build the table rows of one check. Only the first row shows the state counts and the duration."""
     stats = outcome.counts
     cells = list(_property_cells(outcome, outcomes)) or [("", outcome.verdict, "")]
     counts = ("", "") if stats is None else (f"{stats.distinct:,}", f"{stats.depth:,}")
@@ -61,7 +61,8 @@ def _check_rows(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> list
 
 
 def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Iterator[tuple[str, Segment, Segment]]:
-    """Yield the name, verdict and z3 cells of each row. Properties that are not highlighted share a row per verdict."""
+    """Yield (name, verdict, z3 result) for each table row. If `highlight` is set, the properties outside it share a row
+    per verdict, unless they fail."""
     highlight = outcome.entry.highlight
     folded: dict[Segment, list[PropertyResult]] = {}
     for item in outcome.properties:
@@ -90,7 +91,7 @@ def _verdict_cell(item: PropertyResult) -> Segment:
 
 
 def _proof_cell(item: PropertyResult, outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Segment:
-    """Describe the property's own proof, or name the model on which its suite proves a highlighted property."""
+    """Return a property's z3 cell: its proof result or, if highlighted, the suite's model on which it is proved."""
     entry = outcome.entry
     if item.proof is not None:
         is_weaker = isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.for_any

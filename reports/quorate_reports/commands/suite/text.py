@@ -10,7 +10,7 @@ from pathlib import Path
 from quorate.data.reasons.advice import (
     BaselineDiffers,
     BigChecksSkipped,
-    NotInBaseline,
+    ChecksNotInBaseline,
     StaleBaselineEntry,
     describe_note,
 )
@@ -49,7 +49,7 @@ class SuiteTextWriter:
         """Write the report, and save its counterexamples. `missing` are the suites that lack a baseline."""
         page = self.page
         # Save these before any unexpected violation, because `quorate show` opens the newest trace.
-        variants = [] if self.quiet else self._save_variants(report.outcomes)
+        variants = [] if self.quiet else self._save_expected_traces(report.outcomes)
         finished = [outcome for outcome in report.outcomes if not outcome.is_interrupted]
         self._write_failures([outcome for outcome in finished if not outcome.is_as_expected])
         others = [outcome for outcome in finished if _expected_violation(outcome) is None]
@@ -66,7 +66,7 @@ class SuiteTextWriter:
             note = f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
             page.line(("note: ", WARN), note)
         if report.new:
-            page.line(("note: ", WARN), describe_note(NotInBaseline(len(report.new))))
+            page.line(("note: ", WARN), describe_note(ChecksNotInBaseline(len(report.new))))
         if any(outcome.differences for outcome in report.outcomes) and not any(o.problems for o in report.outcomes):
             page.line(("note: ", WARN), describe_note(BaselineDiffers()))
         if report.left_out:
@@ -75,7 +75,7 @@ class SuiteTextWriter:
         if report.exit_code:
             page.verbatim(f"reproduce: {report.reproduce}")
 
-    def _save_variants(self, outcomes: Sequence[EntryOutcome]) -> list[tuple[str, Trace, Path | None]]:
+    def _save_expected_traces(self, outcomes: Sequence[EntryOutcome]) -> list[tuple[str, Trace, Path | None]]:
         """Save each expected counterexample, and return its label, trace and diagram path."""
         expected = [(item.entry, trace) for item in outcomes if (trace := _expected_violation(item)) is not None]
         # A variant is labeled by its model alone, unless that is ambiguous.
@@ -137,7 +137,7 @@ def _expected_violation(outcome: EntryOutcome) -> Trace | None:
 
 
 def _failure_sort_key(outcome: EntryOutcome) -> tuple[int, int]:
-    """Rank counterexamples to highlighted properties first, then other ones, other problems and baseline changes."""
+    """Order failures: violations of highlighted properties, other violations, other problems, baseline changes."""
     trace = outcome.counterexample
     if outcome.problems and trace is not None:
         return (0 if trace.property in outcome.entry.highlight else 1), len(trace)

@@ -52,7 +52,7 @@ HEAL_KEY = ""
 
 @dataclass(frozen=True)
 class Lane:
-    """The lifeline of a node, of a shared `variable` or, if it is neither, of all steps that run on no node."""
+    """A lifeline in a sequence diagram: for a node, a shared `variable`, or the steps that belong to no node."""
 
     name: str
     is_node: bool
@@ -117,7 +117,7 @@ class MessageArrow:
 
 @dataclass(frozen=True)
 class Outage:
-    """The rows in which a lane is crashed ("down") or partitioned ("apart"). `end` is None if it never recovers."""
+    """The rows in which a node is crashed ("down") or partitioned ("apart"). `end` is None if it never recovers."""
 
     lane: int
     kind: Literal["down", "apart"]
@@ -158,12 +158,12 @@ class SequenceDiagram:
         return sum(lane.variable is None for lane in self.lanes)
 
     @cached_property
-    def incoming(self) -> dict[int, MessageArrow]:
+    def incoming_arrows(self) -> dict[int, MessageArrow]:
         """The arrow that ends at each row, by row index."""
         return {arrow.end: arrow for arrow in self.arrows if arrow.end is not None}
 
     @cached_property
-    def undelivered(self) -> dict[int | None, list[MessageArrow]]:
+    def undelivered_arrows(self) -> dict[int | None, list[MessageArrow]]:
         """The messages that are never received, by the index of the row that sends them."""
         by_row = dict[int | None, list[MessageArrow]]()
         for arrow in self.arrows:
@@ -172,8 +172,9 @@ class SequenceDiagram:
         return by_row
 
     def linked_lanes(self, index: int) -> tuple[int, ...]:
-        """Return the lanes linked to a row's step. A message arriving from the right hides the links to variables."""
-        row, arrow = self.rows[index], self.incoming.get(index)
+        """Return the lanes of a step's partner nodes and, unless a message arrives from the right, of the variables
+        that it writes."""
+        row, arrow = self.rows[index], self.incoming_arrows.get(index)
         is_blocked = arrow is not None and arrow.status != "kept" and (arrow.source or 0) >= (row.lane or 0)
         return (*row.partners, *(lane for lane in row.writes if lane != row.lane and not is_blocked))
 
@@ -214,7 +215,7 @@ class _DiagramBuilder:
         )
 
     def _build_lanes(self) -> list[Lane]:
-        """Return the node lanes, an "others" lane if some step needs one, and the shared-variable lanes."""
+        """Return a lane per node, an "others" lane if a step fits on no other lane, and the shared-variable lanes."""
         nodes = [Lane(printable(name), True) for name in self.node_lanes]
         variables = [Lane(tracked.name, False, tracked) for tracked in self.tracked.lanes]
         if not nodes:
@@ -261,7 +262,7 @@ class _DiagramBuilder:
 
     def _build_row(self, number: int, step: StepData) -> DiagramRow:
         fails = number == len(self.trace.steps)
-        state = () if fails else tuple(self._state_rows(number))
+        state = () if fails else tuple(self._full_variable_values(number))
         if number == 0:
             call = "start" if step.action is None else format_short_call(step.action, step.arguments)
             return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state)
@@ -289,8 +290,8 @@ class _DiagramBuilder:
             is_guess=step.is_guess,
         )
 
-    def _state_rows(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
-        """Yield the variables that are shown in full: all of them at the start, later those that the view selects."""
+    def _full_variable_values(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
+        """Yield the variables that a row shows in full: all in the first row, later those that the view selects."""
         for name, value in self.view.states[number].items():
             if number == 0 or self.view.full or name in self.view.pinned:
                 yield name, tuple(variable_rows(name, value, STATE_LINE_CHARS))
@@ -350,7 +351,7 @@ def _has_messages(step: StepData) -> bool:
 
 
 def _set_elements(value: Data) -> list[Data]:
-    """Return the elements of a set in data form, or [] for any other value."""
+    """Return the elements of a serialized set, or [] for any other value."""
     return value["#set"] if isinstance(value, dict) and isinstance(value.get("#set"), list) else []
 
 

@@ -1,4 +1,4 @@
-"""The text and pixel widths of step boxes, value chips and arrow labels in a sequence diagram."""
+"""The texts and pixel widths of a sequence diagram's labels: for steps, variable values and message arrows."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def box_text(row: DiagramRow) -> str:
 
 
 def step_label(row: DiagramRow) -> str:
-    """Return the step's short call if it fits in a box, else only the action name."""
+    """Return a step's abbreviated action call if it fits in a box, or else only the action name."""
     return row.short_call if text_width(row.short_call) <= MAX_ACTION_CHARS else row.action
 
 
@@ -39,7 +39,7 @@ def box_width(row: DiagramRow) -> float:
     return text_width(box_text(row)) * CHAR_PX + 18
 
 
-def chip_text(diagram: SequenceDiagram, lane: int, row: int) -> str:
+def badge_text(diagram: SequenceDiagram, lane: int, row: int) -> str:
     """Return the initial or changed value to show on a variable's lane in `row`, or "" if there is none."""
     variable = diagram.lanes[lane].variable
     if variable is None or (row and not variable.changes_at(row)):
@@ -48,13 +48,13 @@ def chip_text(diagram: SequenceDiagram, lane: int, row: int) -> str:
     return f"{step}{variable.value_at(row)}"
 
 
-def chip_width(text: str) -> float:
-    """Return the width in pixels of the rounded box around a chip label."""
+def badge_width(text: str) -> float:
+    """Return the width in pixels of the rounded box around a variable's value."""
     return text_width(text) * CHAR_PX + 20
 
 
 def label_lines(arrow: MessageArrow) -> tuple[str, ...]:
-    """Return the message type followed by its wrapped fields, or one line if the message is never received."""
+    """Return an arrow's label: the message type and its wrapped fields, or a single line if it is never received."""
     if arrow.end is None or arrow.status == "lost":
         prefix = "lost: " if arrow.status == "lost" else ""
         return (truncate(f"{prefix}{arrow.label}", MAX_LABEL_CHARS + 6),)

@@ -12,9 +12,9 @@ from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, 
 from quorate_reports.diagrams.sequence.labels import (
     CHAR_PX,
     SMALL_CHAR_PX,
+    badge_text,
+    badge_width,
     box_width,
-    chip_text,
-    chip_width,
     label_lines,
     label_width,
     step_label,
@@ -147,7 +147,7 @@ class _LayoutBuilder:
         return lines
 
     def _label_extent(self, arrow: MessageArrow) -> tuple[int, float]:
-        """Return the side of its lane on which an arrow's label lies (-1 left, 1 right), and how far it extends."""
+        """Return an arrow label's side of the lifeline (-1 left, 1 right) and how far it extends, in pixels."""
         label = label_width(arrow)
         side = self._arrow_side(arrow)
         if arrow.end is None:
@@ -159,7 +159,7 @@ class _LayoutBuilder:
         return side, self._half_width(arrow.end) + label + LABEL_PADDING + self._source_clearance(arrow)
 
     def _arrow_side(self, arrow: MessageArrow) -> int:
-        """Return the side (-1 left, 1 right) on which an arrow meets its target, or its source if undelivered."""
+        """Return the side (-1 left, 1 right) on which an arrow meets its receiver or, if undelivered, its sender."""
         base, other = arrow.target, arrow.source
         if arrow.end is None or arrow.status == "lost":
             base, other = arrow.source, arrow.target
@@ -178,7 +178,7 @@ class _LayoutBuilder:
         return widest + LABEL_PADDING + 8 * ((arrow.start or 0) % 2)
 
     def _source_clearance(self, arrow: MessageArrow) -> float:
-        """Return the offset that keeps an arrow clear of later boxes on its source lane, or 0 if there are none."""
+        """Return the pixel offset at which an arrow clears the sender's later step boxes, or 0 if there are none."""
         widest = self._max_half_width(arrow.source, range((arrow.start or 0) + 1, arrow.end or 0))
         return widest + 8 if widest else 0.0
 
@@ -211,8 +211,8 @@ class _LayoutBuilder:
         return [(number, row) for number, row in enumerate(self.diagram.rows) if row.lane == lane]
 
     def _variable_lane_width(self, lane: int) -> float:
-        texts = [chip_text(self.diagram, lane, row) for row in range(len(self.diagram.rows))]
-        return max(text_width(self.diagram.lanes[lane].name) * CHAR_PX, *map(chip_width, texts))
+        texts = [badge_text(self.diagram, lane, row) for row in range(len(self.diagram.rows))]
+        return max(text_width(self.diagram.lanes[lane].name) * CHAR_PX, *map(badge_width, texts))
 
     def _overhang(self, lane: int, side: int) -> float:
         """Return how far the diagram extends beyond its first or last node lane."""
@@ -230,7 +230,7 @@ class _LayoutBuilder:
         """Return the row boundaries and the y coordinate of each row's step."""
         tops, centers = [0.0], []
         for number, note in enumerate(self.notes):
-            arrow = self.diagram.incoming.get(number)
+            arrow = self.diagram.incoming_arrows.get(number)
             label_rows = 0 if arrow is None or arrow.status == "lost" else len(label_lines(arrow))
             center = tops[-1] + max(ROW_HEIGHT / 2, 12 + SMALL_LINE_HEIGHT * label_rows)
             below = BOX_HEIGHT / 2 + 8 + SMALL_LINE_HEIGHT * self.stub_counts.get(number, 0)
@@ -285,7 +285,7 @@ class _LayoutBuilder:
         if lane is None or self.diagram.lanes[lane].variable is not None:
             return None
         left, top, right = self.lane_xs[lane] - half, y - BOX_HEIGHT / 2, self.lane_xs[lane] + half
-        arrow = self.diagram.incoming.get(number)
+        arrow = self.diagram.incoming_arrows.get(number)
         if arrow is not None and arrow.status != "lost" and arrow.source != arrow.target:
             top = min(top, y - 6 - SMALL_LINE_HEIGHT * len(label_lines(arrow)))
             width = label_width(arrow) + 10

@@ -76,7 +76,7 @@ class _MermaidWriter:
         return self.first_id if self.first_id == self.last_id else f"{self.first_id},{self.last_id}"
 
     def _row_lines(self, number: int, row: DiagramRow) -> Iterator[str]:
-        arrow = self.diagram.incoming.get(number)
+        arrow = self.diagram.incoming_arrows.get(number)
         if arrow is not None:
             yield self._arrow_line(arrow)
         if row.highlight in ("bad", "good"):
@@ -84,7 +84,7 @@ class _MermaidWriter:
         yield f"Note over {self._note_lanes(row)}: {self._note_text(row)}"
         if row.highlight in ("bad", "good"):
             yield "end"
-        yield from map(self._arrow_line, self.diagram.undelivered.get(number, ()))
+        yield from map(self._arrow_line, self.diagram.undelivered_arrows.get(number, ()))
 
     def _note_lanes(self, row: DiagramRow) -> str:
         """Return the participants that a row's note spans: its lane and linked lanes, or all if it has no lane."""

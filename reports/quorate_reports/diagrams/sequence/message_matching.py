@@ -46,7 +46,8 @@ class _SendRecord:
 
 
 def match_messages(trace: Trace) -> tuple[MessageEdge, ...]:
-    """Return a trace's message edges: received or lost ones by end step, then in-flight ones by send step."""
+    """Pair each receive or loss in a trace with its send, ordered by the receive or loss. Messages that are still in
+    flight come last, ordered by their send."""
     matcher = _MessageMatcher()
     previous = trace.steps[0]
     for number, step in enumerate(trace.steps[1:], start=1):
@@ -71,7 +72,7 @@ def failing_step(trace: Trace) -> StepData | None:
 
 
 def is_message(value: Data) -> bool:
-    """Return True if a value in data form is a tagged record, which is how messages are represented."""
+    """Return True if a serialized value is a message, that is, a record with a type tag."""
     return isinstance(value, dict) and isinstance(value.get("tag"), str) and isinstance(value.get("value"), dict)
 
 
@@ -105,7 +106,7 @@ class _MessageMatcher:
         return self.sends.setdefault(_message_key(message), [])
 
     def _find_send(self, message: Data, node: str | None, persists: bool) -> _SendRecord:
-        """Return the earliest send that is unconsumed or, if the message `persists`, not yet received by `node`."""
+        """Return a message's earliest unreceived send. If it `persists`, only receives by `node` count."""
         sends, cursor_key = self._sends_of(message), (_message_key(message), node if persists else ANY_NODE)
         for index in range(self.cursors.get(cursor_key, 0), len(sends)):
             self.cursors[cursor_key] = index

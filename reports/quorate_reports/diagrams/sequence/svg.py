@@ -8,7 +8,14 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
-from quorate_reports.diagrams.sequence.labels import CHAR_PX, SMALL_CHAR_PX, box_text, box_width, chip_text, chip_width
+from quorate_reports.diagrams.sequence.labels import (
+    CHAR_PX,
+    SMALL_CHAR_PX,
+    badge_text,
+    badge_width,
+    box_text,
+    box_width,
+)
 from quorate_reports.diagrams.sequence.layout import (
     BOX_HEIGHT,
     GAP,
@@ -161,7 +168,7 @@ class _SvgWriter:
                 self.body.append(svg_text("head", x, self.bottom + 18, name, "middle"))
 
     def _draw_flag_bars(self) -> None:
-        """Draw a bar on each node's lifeline over the rows in which its flag is true."""
+        """Draw a bar on each node's lifeline over the rows in which the tracked boolean variable is true for it."""
         layout, names = self.layout, [lane.name for lane in self.diagram.lanes]
         for flag in self.diagram.flag:
             x = layout.lane_xs[names.index(flag.key)]
@@ -221,10 +228,10 @@ class _SvgWriter:
         elif row.lane is None and number:
             self._draw_network_step(row, y)
         for lane, x in enumerate(layout.lane_xs):
-            if content := chip_text(self.diagram, lane, number):
+            if content := badge_text(self.diagram, lane, number):
                 css = f"box {row.highlight}" if row.lane == lane and row.highlight != "plain" else "chip"
                 css += " guess" if row.lane == lane and row.is_guess else ""
-                self.body.append(svg_rect(css, x, y, chip_width(content), BOX_HEIGHT, 12))
+                self.body.append(svg_rect(css, x, y, badge_width(content), BOX_HEIGHT, 12))
                 self.body.append(svg_text("", x, y + 4, content, "middle"))
         for x, column in zip(layout.column_xs, self.diagram.columns, strict=True):
             css = "new value" if column.changes_at(number) or row.highlight != "plain" else "soft"

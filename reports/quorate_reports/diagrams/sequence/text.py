@@ -70,7 +70,7 @@ class _TextDiagramWriter:
     # -- rows
 
     def _write_row(self, number: int, row: DiagramRow) -> None:
-        lane_lines = [self._step_cells(number, row), *self._stub_lines(number)]
+        lane_lines = [self._step_cells(number, row), *self._undelivered_arrow_lines(number)]
         notes = list(self._note_lines(number, row))
         for index in range(max(len(lane_lines), len(notes) if self.inline_notes else 0)):
             cells = lane_lines[index] if index < len(lane_lines) else self._lifeline_cells()
@@ -91,7 +91,7 @@ class _TextDiagramWriter:
         call = "" if row.call == row.label else row.call
         lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
         remarks = [remark] if (remark := self._delivery_remark(number)) else []
-        undelivered = [arrow.full_text for arrow in self.diagram.undelivered.get(number, ())]
+        undelivered = [arrow.full_text for arrow in self.diagram.undelivered_arrows.get(number, ())]
         for message in row.sent:
             is_undelivered = message in undelivered
             if is_undelivered:
@@ -108,7 +108,7 @@ class _TextDiagramWriter:
 
     def _delivery_remark(self, number: int) -> str:
         """Describe an unusual delivery (delayed, repeated or lost) that ends at a row, or return ""."""
-        arrow = self.diagram.incoming.get(number)
+        arrow = self.diagram.incoming_arrows.get(number)
         if arrow is None:
             return ""
         note = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}.get(arrow.status, "")
@@ -120,7 +120,7 @@ class _TextDiagramWriter:
     # -- lanes
 
     def _lifeline_cells(self) -> list[str]:
-        """Return a line of characters that contains only the lifelines, reflecting the current outages."""
+        """Return one line of characters with only the lifelines, marking crashed and partitioned nodes."""
         line = [" "] * (self.lane_xs[-1] + self.lane_width - self.lane_width // 2)
         for x in self.lane_xs:
             line[x] = "│"
@@ -134,7 +134,7 @@ class _TextDiagramWriter:
         if row.failure in ("partition", "heal"):
             end = self.lane_xs[self.diagram.node_lane_count - 1] + 2
             line[self.lane_xs[0] - 1 : end] = "┄" * (end - self.lane_xs[0] + 1)
-        arrow = self.diagram.incoming.get(number)
+        arrow = self.diagram.incoming_arrows.get(number)
         if arrow is not None:
             self._draw_arrow(line, arrow)
         for partner in self.diagram.linked_lanes(number) if row.lane is not None else ():
@@ -176,9 +176,9 @@ class _TextDiagramWriter:
         for x in range(min(source, target) + 1, max(source, target)):
             line[x] = "┼" if x in self.lane_xs and glyph == "─" else glyph
 
-    def _stub_lines(self, number: int) -> Iterator[list[str]]:
-        """Yield a line with a short open arrow for each message of a row that is never received."""
-        for arrow in self.diagram.undelivered.get(number, ()):
+    def _undelivered_arrow_lines(self, number: int) -> Iterator[list[str]]:
+        """Yield a text line with a short, dangling arrow for each message that a step sends and no step receives."""
+        for arrow in self.diagram.undelivered_arrows.get(number, ()):
             if arrow.source is not None:
                 line, x = self._lifeline_cells(), self.lane_xs[arrow.source]
                 to_left = arrow.source == len(self.lane_xs) - 1 if arrow.target is None else arrow.target < arrow.source

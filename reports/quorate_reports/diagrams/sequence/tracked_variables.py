@@ -37,8 +37,8 @@ class TrackedVariable:
         """The last map key or field name of the path, or "" for an entire variable."""
         return self.path[-1] if len(self.path) > 1 else ""
 
-    def is_within(self, paths: Sequence[StatePath]) -> bool:
-        """Return True if one of `paths` is a prefix of this path, ignoring paths of entire variables."""
+    def is_under_any_path(self, paths: Sequence[StatePath]) -> bool:
+        """Return True if this component is at or below one of `paths`. Paths that name a whole variable are ignored."""
         return len(self.path) > 1 and any(self.path[: len(path)] == path for path in paths if len(path) > 1)
 
     @property
@@ -65,7 +65,8 @@ class TrackedVariable:
 
 @dataclass(frozen=True)
 class TrackedVariables:
-    """The variables that a diagram tracks, by display form. `flag` has one entry per node of a boolean map."""
+    """The variables that a diagram shows as `columns`, as `lanes`, and as a `flag` on the nodes' lifelines. `flag` has
+    one entry per node of a boolean map."""
 
     columns: tuple[TrackedVariable, ...]
     lanes: tuple[TrackedVariable, ...]
@@ -102,14 +103,15 @@ def _timer_variables(trace: Trace, view: StateView) -> set[str]:
 def _select_columns(
     trace: Trace, names: Sequence[str], histories: Mapping[str, Sequence[Data]]
 ) -> tuple[TrackedVariable, ...]:
-    """Select the columns that fit. A variable that is too wide is reduced to the paths that decide the property."""
+    """Choose the variable columns that fit. A variable that is too wide is cut down to the parts that determine the
+    verdict."""
     columns: list[TrackedVariable] = []
     deciding = trace.decided_by
     # Variables that decide the property have priority.
     for name in sorted(dict.fromkeys(names), key=lambda name: all(path[0] != name for path in deciding)):
         leaves = list(_shown_leaves(name, histories[name], deciding))
         if not _columns_fit([*columns, *leaves]):
-            leaves = [leaf for leaf in leaves if leaf.is_within(deciding)]
+            leaves = [leaf for leaf in leaves if leaf.is_under_any_path(deciding)]
         if leaves and _columns_fit([*columns, *leaves]):
             columns += leaves
     return tuple(columns)
@@ -120,13 +122,13 @@ def _columns_fit(columns: Sequence[TrackedVariable]) -> bool:
 
 
 def _shown_leaves(name: str, history: Sequence[Data], deciding: Sequence[StatePath] = ()) -> Iterator[TrackedVariable]:
-    """Yield the leaves of a variable that change or decide the property or, if none do, all of its leaves."""
+    """Yield a variable's innermost components that change or determine the verdict, or all of them if none do."""
     leaves = list(_split_into_leaves((name,), printable(name), history))
-    yield from [leaf for leaf in leaves if len({*leaf.values}) > 1 or leaf.is_within(deciding)] or leaves
+    yield from [leaf for leaf in leaves if len({*leaf.values}) > 1 or leaf.is_under_any_path(deciding)] or leaves
 
 
 def _split_into_leaves(path: StatePath, name: str, history: Sequence[Data]) -> Iterator[TrackedVariable]:
-    """Split a value history recursively into components, as long as all values have the same keys."""
+    """Split a variable into its innermost map entries and record fields, as far as their keys never change."""
     entries = [_components(value) for value in history]
     first = entries[0]
     if not first or any(entry.keys() != first.keys() for entry in entries):

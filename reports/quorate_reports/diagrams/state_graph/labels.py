@@ -160,7 +160,7 @@ TITLES = {
 
 
 def _node_title(node: StateNode, *, around: bool) -> str:
-    """Return a node's title: its step number in the trace or its number of merged states, then its flags."""
+    """Return a graph node's title: its step number in the trace or its count of merged states, plus any flags."""
     parts = [str(node.step)] if node.step else []
     if node.group is not None:
         parts = [pluralize(node.states, "state")]
@@ -183,7 +183,7 @@ def _node_style(node: StateNode) -> GraphStyle:
     return "plain"
 
 
-def _is_drawn(edge: StateEdge) -> bool:
+def _is_edge_drawn(edge: StateEdge) -> bool:
     return edge.source != edge.target or bool(edge.flags & {"loop", "trace"})
 
 
@@ -193,7 +193,7 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
     max_depth = len(graph.nodes)
     ranks = {n.id: (max_depth if n.depth is None else n.depth, index) for index, n in enumerate(graph.nodes)}
     for edge in graph.edges:
-        if _is_drawn(edge):
+        if _is_edge_drawn(edge):
             by_endpoints.setdefault((edge.source, edge.target), []).append(edge)
     for (source, target), edges in by_endpoints.items():
         flags = frozenset[str]().union(*(edge.flags for edge in edges))
@@ -231,7 +231,7 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
         remarks = [f"the trace {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
     if graph.group_by:
         remarks.append(f"grouped by {', '.join(printable(text) for text in graph.group_by)}")
-    self_loops = sum(edge.steps for edge in graph.edges if not _is_drawn(edge))
+    self_loops = sum(edge.steps for edge in graph.edges if not _is_edge_drawn(edge))
     if self_loops:
         qualifier = "inside a group" if graph.group_by else "that change nothing"
         remarks.append(f"{pluralize(self_loops, 'step')} {qualifier} {'is' if self_loops == 1 else 'are'} not drawn")

@@ -41,7 +41,7 @@ def test_captured_bound_method_is_patched():
     service = SimpleNamespace(wait=lock.acquire)
     finder = PatchSiteFinder()
     for _ in range(3):
-        (site,) = [candidate for candidate in finder.find([lock]) if candidate.method == "acquire"]
+        (site,) = [candidate for candidate in finder.find([lock]) if candidate.method_name == "acquire"]
         site.patch({lock: SimpleNamespace(acquire="another")})
         assert service.wait == "another"
         site.restore()

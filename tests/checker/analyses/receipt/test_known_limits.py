@@ -7,8 +7,8 @@ from quorate import Int, Map, Model, Node, Param, action, always, eventually, le
 from quorate.analyses.check.check import check
 from quorate.analyses.receipt.larger_instances import check_larger_instances
 from quorate.compiler.build import ModelBuild
-from quorate.data.reasons.receipt_caveats import KnownLimit
-from quorate.data.reasons.receipt_findings import ViolatedAtNextValue
+from quorate.data.reasons.receipt_caveats import DeclaredViolation
+from quorate.data.reasons.receipt_findings import ViolatedAtLargerParameter
 
 
 class Steps(Model):
@@ -84,12 +84,12 @@ class Room(Model):
 
 def test_assertion_failure_at_the_next_size_is_a_finding(receipt_of):
     receipt = receipt_of(FAILING)
-    assert ViolatedAtNextValue("assertions", {"workers": 2}) in receipt.findings
+    assert ViolatedAtLargerParameter("assertions", {"workers": 2}) in receipt.findings
     assert receipt.proof is None
 
 
 @pytest.mark.slow
 def test_assertion_failure_can_be_declared_as_a_known_limit(receipt_of):
     receipt = receipt_of(FAILING + "\n    too_many = violates('assertions', found_at={'workers': 2})\n", seconds=5)
-    assert not any(isinstance(doubt, ViolatedAtNextValue) for doubt in receipt.findings)
-    assert KnownLimit("assertions", {"workers": 2}, "too_many") in receipt.caveats
+    assert not any(isinstance(doubt, ViolatedAtLargerParameter) for doubt in receipt.findings)
+    assert DeclaredViolation("assertions", {"workers": 2}, "too_many") in receipt.caveats

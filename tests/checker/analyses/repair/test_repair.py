@@ -344,7 +344,9 @@ def test_repair_edits_both_actions_that_violate_the_invariant(model):
 def test_lost_message_is_repaired_by_changing_the_network(model, text, faults, cost, says):
     subject = RepairTarget(model(text), {}, faults)
     (change,) = (
-        one for one in declaration_repairs(subject.cls, faults, subject.property_names) if one.tradeoff == cost
+        one
+        for one in declaration_repairs(subject.cls, faults, subject.names_used_by_properties)
+        if one.tradeoff == cost
     )
     assert not check(with_faults(subject.cls, **faults), z3_time=0)
     assert check(subject.with_edits(change.edits), z3_time=0)
@@ -361,7 +363,7 @@ def test_keeping_messages_is_not_proposed_if_a_property_reads_the_network(model)
     subject = RepairTarget(model(source), {}, {})
     assert not [
         fix.tradeoff
-        for fix in declaration_repairs(subject.cls, {}, subject.property_names)
+        for fix in declaration_repairs(subject.cls, {}, subject.names_used_by_properties)
         if fix.tradeoff == "is kept"
     ]
 

@@ -195,7 +195,7 @@ def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch():
     block = walks.WalkBlock(0, 50, initial)
     for steps, active in taker._step_in_lockstep(block):
         for slot in range(active):
-            number = taker.walks[slot * walks.WalkCell.CELLS]
+            number = taker.walks[slot * walks.WalkField.CELLS]
             batched[number, steps] = tuple(taker.states[slot * taker.words : (slot + 1) * taker.words])
     starts = set()
     for number in range(50):

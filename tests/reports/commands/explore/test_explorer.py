@@ -139,7 +139,7 @@ def path_after(*calls):
     """Return the explorer path that takes the given action calls."""
     walker, path = ModelExplorer(find_model("locks.py:Lock")()), (0,)
     for call in calls:
-        state = walker.follow(path).last_state
+        state = walker.follow_path(path).last_state
         path = next(choice.path for choice in walker.next(path, state).choices if choice.path and choice.call == call)
     return path
 
@@ -407,11 +407,11 @@ def test_ctrl_c_during_startup_exits_cleanly(tmp_path):
 
 def test_path_indices_follow_native_transition_order(models):
     walker = ModelExplorer(find_model(f"{models}:Unsafe")())
-    run = walker.follow((0, 0, 0))
+    run = walker.follow_path((0, 0, 0))
     assert [state.x for state in run.states] == [0, 1, 2]
     assert walker.find_path(walker.trace(run)) == (0, 0, 0)
     with pytest.raises(UsageError):
-        walker.follow((0, 0, 0, 0, 0))
+        walker.follow_path((0, 0, 0, 0, 0))
     assert Counter(step.action for step in run.steps) == {"count": 2}
 
 
@@ -423,4 +423,4 @@ def test_counterexample_round_trips_through_path():
     trace = library.check(model).verdict.trace
     walker = ModelExplorer(model)
     path = walker.find_path(trace)
-    assert [state.to_data() for state in walker.follow(path).states] == [step.state for step in trace.steps]
+    assert [state.to_data() for state in walker.follow_path(path).states] == [step.state for step in trace.steps]

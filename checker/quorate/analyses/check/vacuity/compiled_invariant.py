@@ -13,7 +13,7 @@ from quorate.language.properties.base import Property
 
 @dataclass(frozen=True)
 class CompiledInvariant:
-    """An invariant or step invariant of a model instance; `compiled` is its IR, whose sites are in `system`."""
+    """An invariant or step invariant with its IR (`compiled`). `system` holds the IR's source locations."""
 
     model: Model
     invariant: Property

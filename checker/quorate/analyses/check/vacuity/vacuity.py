@@ -53,7 +53,7 @@ def vacuous_invariants(
 
 
 def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> CheckResult:
-    """Return the result with `cannot_fail` set on these properties. No verdict changes."""
+    """Return the result with `cannot_fail` set on the given vacuous invariants. Verdicts are unchanged."""
     properties = (replace(prop, cannot_fail=vacuous.get(prop.name)) for prop in result.properties)
     return replace(result, properties=PropertyResults(properties))
 

@@ -12,7 +12,7 @@ MAX_DELAY_EVENTS = 1_000
 
 
 def insert_begin_events(events: Iterable[LogEvent]) -> Iterator[LogEvent]:
-    """Yield the events, turning each step with a `thread` into a call that begins after that thread's previous line."""
+    """Yield the events, adding a begin event for each step that names a thread, after that thread's previous line."""
     # Each group holds one event and the begin events inserted around it.
     window: deque[list[LogEvent]] = deque()
     window_start, last_by_thread = 0, dict[Hashable, int]()

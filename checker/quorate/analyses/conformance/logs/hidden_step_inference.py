@@ -47,11 +47,11 @@ class LogExplainer:
         for event in events:
             if self.interrupted():
                 raise KeyboardInterrupt
-            after = self._apply_event(self._fill_gap(beam, (line, event.line)), event)
+            after = self._apply_event(self._infer_steps(beam, (line, event.line)), event)
             if not after:
-                return self._backtrack(beam, count, event)
+                return self._build_explanation(beam, count, event)
             beam, line, count = after, event.line, count + 1
-        return self._backtrack(beam, count, None)
+        return self._build_explanation(beam, count, None)
 
     def _apply_event(self, beam: dict[Hashable, InferredPath], event: Event) -> dict[Hashable, InferredPath]:
         """Return the states after an event, each with its cheapest path, pruned to the beam."""
@@ -70,7 +70,7 @@ class LogExplainer:
         ranked = sorted(((state, p) for state, p in best.items() if p.cost <= cutoff), key=lambda p: p[1].cost)
         return dict(ranked[:BEAM_WIDTH])
 
-    def _fill_gap(self, beam: dict[Hashable, InferredPath], lines: tuple[int, int]) -> dict[Hashable, InferredPath]:
+    def _infer_steps(self, beam: dict[Hashable, InferredPath], lines: tuple[int, int]) -> dict[Hashable, InferredPath]:
         """Extend the beam with the states that unreported steps reach, each with its cheapest path."""
         best = dict(beam)
         level = beam
@@ -99,7 +99,7 @@ class LogExplainer:
             ]
         return self._step_cache[state]
 
-    def _backtrack(self, beam: dict[Hashable, InferredPath], count: int, stuck: Event | None) -> LogExplanation:
+    def _build_explanation(self, beam: dict[Hashable, InferredPath], count: int, stuck: Event | None) -> LogExplanation:
         path = min(beam.values(), key=lambda candidate: candidate.cost)
         steps = deque[UnreportedStep]()
         while path.last is not None:

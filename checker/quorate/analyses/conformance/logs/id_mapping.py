@@ -42,12 +42,12 @@ class LogIdMapper:
         ParameterError if the log has more ids than the model has nodes, and UsageError for two `per` ids."""
         self._slice_id = None
         if arguments and (kinds := self._arguments.get(action or "")):
-            arguments = self._replace_in(kinds, arguments)
+            arguments = self._replace_ids(kinds, arguments)
         if state and self._variables:
-            state = self._replace_in(self._variables, state)
+            state = self._replace_ids(self._variables, state)
         return arguments, state, self._slice_id
 
-    def _replace_in(self, kinds: Mapping[str, Type], values: ValueMap) -> ValueMap:
+    def _replace_ids(self, kinds: Mapping[str, Type], values: ValueMap) -> ValueMap:
         replaced = dict(values)
         for name, kind in kinds.items():
             if name in replaced:
@@ -61,13 +61,13 @@ class LogIdMapper:
 
     def _node_for(self, kind: NodeType, log_id: Any) -> str | None:
         if kind is self.per or kind == self.per:
-            return self._slice_node(kind, str(log_id))
+            return self._record_slice_id(kind, str(log_id))
         cache = self._cache.setdefault(kind, {})
         if log_id not in cache:
             cache[log_id] = self.ids.bind(kind, log_id)
         return cache[log_id]
 
-    def _slice_node(self, kind: NodeType, log_id: str) -> str:
+    def _record_slice_id(self, kind: NodeType, log_id: str) -> str:
         if self._slice_id not in (None, log_id):
             message = f"the event names two {kind.describe()} nodes: {self._slice_id} and {log_id}"
             raise UsageError(message, hint="name at most one in each event, or remove per from the adapter")

@@ -11,8 +11,11 @@ from quorate.data.errors import UsageError
 
 
 class PendingCalls:
-    """The operations that have begun but not ended, by id. One that never ends may or may not take effect. Unless the
-    log is complete (`from_start`), an end without a beginning is ignored."""
+    """The logged operations that have begun but not ended, by id.
+
+    An operation that never ends may or may not take effect. An end without a beginning is ignored unless the log is
+    complete (`from_start`).
+    """
 
     def __init__(self, *, from_start: bool) -> None:
         self.from_start = from_start

@@ -21,7 +21,7 @@ from quorate.language.types import MapType, NodeType
 
 
 class SliceGroup:
-    """The `size` slices that are at one monitor position. `merged_into` is a union-find link to another group."""
+    """A group of `size` per-node log slices with the same monitor state. `merged_into` is a union-find link."""
 
     __slots__ = ("merged_into", "position", "size")
 
@@ -61,7 +61,7 @@ class SlicingMonitor:
         groups = list(self._groups.values()) if node is None else [self._find_group(node)]
         pending = [as_config_set(group.position).calls for group in groups]
         self._slots[call_id] = slot = next(slot for slot in count() if not any(slot in calls for calls in pending))
-        self._advance_slices(node, lambda: self.monitor.begin_in_slot(event, slot))
+        self._advance_slices(node, lambda: self.monitor.begin_call_in_slot(event, slot))
 
     def observe(self, event: Event, call_id: Hashable = None) -> None:
         """Advance over a completed step, or over the end of the pending call `call_id`."""
@@ -138,8 +138,8 @@ class SlicingMonitor:
 
 
 def shared_variables(model: Model, kind: NodeType) -> list[str]:
-    """Return the variables, except maps keyed by `kind`, that actions with a `kind` argument write. Slicing cannot
-    detect interference between nodes through these variables."""
+    """Return the variables through which nodes of type `kind` can interfere, which per-node checks cannot detect. These
+    are written by actions with a `kind` argument, and are not maps keyed by `kind`."""
     with suppress(LoadError):
         system = compile_model(model, ())
         actions = [a for a in system.actions if any(a.locals[choice.slot] == kind for choice in a.choices)]

@@ -78,13 +78,13 @@ def validate_log(
             has_calls = True
             monitor.compile()
         if explain:
-            recent.append((monitor.packed_states(node_of(event)), event))
+            recent.append((monitor.packed_states(event_node_id(event)), event))
         step = pending.dispatch(monitor, event)
         if monitor.failure is not None:
             dfa.interpreter.validate_values(step)
-            node_id = monitor.failing_node() if node_of(step) is None else node_of(step)
+            node_id = monitor.failing_node() if event_node_id(step) is None else event_node_id(step)
             failure = replace(monitor.failure, node_id=node_id)
-            explanation = _explain(dfa, failure, recent, events, interrupted) if explain else None
+            explanation = _explain_failure(dfa, failure, recent, events, interrupted) if explain else None
             return replace(failure, explanation=explanation)
         state_count = monitor.config_count
         on_event(event, state_count)
@@ -98,12 +98,12 @@ def validate_log(
     return ConformingLog(monitor.event_count, monitor.config_count, peak, tuple(dfa.unused_actions), monitor.node_count)
 
 
-def node_of(event: Event) -> Hashable:
+def event_node_id(event: Event) -> Hashable:
     """Return the id of the node that an event belongs to in a per-node check, or None."""
     return event.node_id if isinstance(event, LogEvent) else None
 
 
-def _explain(
+def _explain_failure(
     dfa: MonitorAutomaton,
     failure: ConformanceFailure,
     recent: Iterable[tuple[list[Hashable], Event]],
@@ -114,7 +114,7 @@ def _explain(
 
     def is_in_failing_slice(event: Event) -> bool:
         is_step = not isinstance(event, LogEvent) or event.begins is None
-        return is_step and node_of(event) in (None, failure.node_id)
+        return is_step and event_node_id(event) in (None, failure.node_id)
 
     past = [(states, event) for states, event in recent if is_in_failing_slice(event)]
     rest = islice(filter(is_in_failing_slice, events), EXPLANATION_WINDOW)

@@ -57,7 +57,7 @@ class ChoiceSequence:
         return delays[self.choose(count, lambda n: f"{operation} takes {delays[n]:g} s longer")]
 
     def choose(self, count: int, describe: Callable[[int], str], random_max: int | None = None) -> int:
-        """Return a perturbation from 1 to `count`, or 0 for none, and record its text from `describe`.
+        """Choose one of `count` perturbations, numbered from 1, or 0 for none. `describe` labels it for the report.
 
         With `random_max`, a random choice is 0 half of the time and otherwise at most `random_max`.
         """

@@ -225,8 +225,9 @@ def _find_patch_sites(replacements: Mapping[Any, Any], finder: PatchSiteFinder) 
 
 
 def _should_patch(site: PatchSite) -> bool:
-    """Accept functions, clock-reading methods and module-level date classes. Other date classes may be compared."""
-    return site.method in NOW_METHODS if site.method else site.is_global or site.target not in DATE_PATCHES
+    """Return True for references to functions and clock methods, and for date classes in module globals only. A date
+    class stored elsewhere stays real, because code may compare it with a date's type."""
+    return site.method_name in NOW_METHODS if site.method_name else site.is_global or site.target not in DATE_PATCHES
 
 
 def _count_module_globals() -> dict[int, int]:

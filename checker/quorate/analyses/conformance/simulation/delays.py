@@ -45,9 +45,9 @@ class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop):
         heapq.heappush(self._scheduled, timer)
         return timer
 
-    def reject(self, feature: str) -> NoReturn:
+    def reject_unsupported(self, feature: str) -> NoReturn:
         """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
-        self.scheduler.reject(feature)
+        self.scheduler.reject_unsupported(feature)
 
     def choose_duration(self, operation: str) -> float:
         """Choose the duration of `operation` in seconds, and possibly schedule a crash of its machine halfway."""

@@ -209,7 +209,7 @@ class SimulatedEventLoop(NetworkLoop):
             self.clock.now = due
 
     def _extend_budget_or_fail(self) -> None:
-        """Raise NeverEnds, unless a new perturbation renews the callback budget within the hard limits."""
+        """Renew the callback budget after a new perturbation, up to the hard limits. Otherwise raise NeverEnds."""
         injected = len(self.choices.descriptions)
         if self.callbacks <= MAX_CALLBACKS and self.clock.now <= self.time_limit and injected > self._injected_seen:
             self._injected_seen, self.callback_limit = injected, self.callbacks + self.callback_budget
@@ -237,7 +237,7 @@ class SimulatedEventLoop(NetworkLoop):
     ) -> asyncio.Handle:
         """Schedule a callback and wake the loop. A caller in another thread may be delayed first."""
         if self.scheduler.caller() is None:
-            self.reject("threads that were started before the test")
+            self.reject_unsupported("threads that were started before the test")
         if asyncio._get_running_loop() is not self:
             self.scheduler.maybe_delay("a callback from a thread")
         handle = self.call_soon(callback, *args, context=context)
@@ -269,7 +269,7 @@ class SimulatedEventLoop(NetworkLoop):
 
 def _rejecting_method(feature: str) -> Callable[..., NoReturn]:
     def method(loop: SimulatedEventLoop, *_: Any, **__: Any) -> NoReturn:
-        loop.reject(feature)
+        loop.reject_unsupported(feature)
 
     return method
 

@@ -13,7 +13,7 @@ SUBSTITUTES = {
 
 
 def substitute_hint(frame: FrameType | None) -> str:
-    """Return a hint if a known client package is on the call stack, or "" otherwise."""
+    """Suggest an in-process replacement for a database or queue client on the call stack, or return ""."""
     while frame is not None:
         substitute = SUBSTITUTES.get(frame.f_globals.get("__name__", "").partition(".")[0])
         if substitute is not None:

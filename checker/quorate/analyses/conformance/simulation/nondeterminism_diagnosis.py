@@ -91,7 +91,7 @@ def changed_globals(before: GlobalsSnapshot, after: GlobalsSnapshot) -> list[str
 
 
 class UnorderedSetDetector:
-    """A collector of address-ordered sets that user code can see at a choice point or in a traceback."""
+    """A detector of sets ordered by memory address that user code can see at a choice point or in a traceback."""
 
     def __init__(self) -> None:
         self.names: list[str] = []

@@ -63,7 +63,7 @@ class RunningTest:
         return self.request is not None and bool(self.request.config.getoption("quorate_receipt", None))
 
     def report(self, uncovered: list[str], statistics: Mapping[str, Any] | None) -> None:
-        """Attach the uncovered actions and the receipt statistics to the test's pytest report."""
+        """Attach the actions never exercised, and the statistics for `quorate receipt`, to the pytest report."""
         if self.request is not None and uncovered:
             self.request.node.user_properties.append((UNCOVERED_ACTIONS_PROPERTY, ", ".join(uncovered)))
         if statistics is not None:

@@ -38,14 +38,14 @@ class PatchSite:
     is_global: bool = False
 
     @property
-    def method(self) -> str:
+    def method_name(self) -> str:
         """The name of the bound method stored here, or "" if the site holds the target itself."""
         return "" if self.original is self.target else self.original.__name__
 
     def patch(self, replacements: Mapping[Any, Any]) -> None:
         """Store the target's replacement, or the corresponding method of the replacement."""
         replacement = replacements[self.target]
-        self.assign(getattr(replacement, self.method) if self.method else replacement)
+        self.assign(getattr(replacement, self.method_name) if self.method_name else replacement)
 
     def restore(self) -> None:
         self.assign(self.original)

@@ -59,7 +59,7 @@ def run(
                 failure = _first_failure(scheduler.raise_pending_error, after_callback, default=_first_failure(program))
             for loop in loops:
                 failure = loop.final_failure(failure)
-            failure = _or_thread_failure(failure, scheduler)
+            failure = _failure_or_thread_error(failure, scheduler)
         finally:
             _shut_down_loop(main)
             # Break the reference cycle, because collecting hundreds of runs would be slow.
@@ -82,7 +82,7 @@ def _first_failure(*steps: Callable[[], Any], default: BaseException | None = No
     return default
 
 
-def _or_thread_failure(failure: BaseException | None, scheduler: ThreadScheduler) -> BaseException | None:
+def _failure_or_thread_error(failure: BaseException | None, scheduler: ThreadScheduler) -> BaseException | None:
     """Return `failure`, or else the first uncaught exception of a thread."""
     if failure is None and scheduler.thread_errors:
         failure = scheduler.thread_errors[0]
@@ -119,7 +119,7 @@ def _shut_down_loop(loop: SimulatedEventLoop) -> None:
     callbacks, loop.callbacks = loop.callbacks, 0
     loop.is_ending, loop.callback_limit = True, MAX_CALLBACKS
     loop.scheduler.choices = loop.choices = ChoiceSequence()
-    cleanup = loop.create_task(_clean_up(loop, loop.pending_tasks()))
+    cleanup = loop.create_task(_cancel_tasks_and_close(loop, loop.pending_tasks()))
     with contextlib.suppress(NeverEnds):
         for _ in range(MAX_SHUTDOWN_ATTEMPTS):
             # A failed run may have left callbacks that stop the loop.
@@ -131,7 +131,7 @@ def _shut_down_loop(loop: SimulatedEventLoop) -> None:
     loop.close()
 
 
-async def _clean_up(loop: SimulatedEventLoop, tasks: list[asyncio.Task[Any]]) -> None:
+async def _cancel_tasks_and_close(loop: SimulatedEventLoop, tasks: list[asyncio.Task[Any]]) -> None:
     """Cancel `tasks`, abandoning any that outlast the timeout, then close async generators and database pools."""
     for task in tasks:
         task.cancel()

@@ -115,9 +115,9 @@ class ScheduleSearch:
         return None
 
     def run_first(self, prefix: Sequence[int], repatch: Callable[[], None]) -> tuple[SimulatedRunResult, bool]:
-        """Run `prefix`, and run it again if it imported modules, which then still saw the real clock.
+        """Run the choices in `prefix`. Repeat the run if it imported modules, since those saw the real clock.
 
-        The returned flag is False if a passing run preceded the returned one.
+        Return the last result and a flag, which is False if the run was repeated after passing.
         """
         loaded = len(sys.modules)
         result = self.run(prefix)
@@ -134,7 +134,7 @@ class ScheduleSearch:
         detector: UnorderedSetDetector | None = None,
         callback_budget: int | None = None,
     ) -> SimulatedRunResult:
-        """Execute one run. `detector` is called at every choice point."""
+        """Run the test once under one schedule. `detector` is called at every choice point."""
         choices = ChoiceSequence(
             prefix,
             seed,
@@ -213,7 +213,7 @@ class ScheduleSearch:
         return confirmed if confirmed.fails_like(result) else result
 
     def diagnose_flakiness(self, choices: Sequence[int], original: SimulatedRunResult | None) -> str:
-        """Explain why replays of `choices` do not all end like `original` (None: pass), or return "" if they do."""
+        """Replay `choices` and explain any outcome that differs from `original` (None for a pass), or return ""."""
         replays, callbacks, padding = list[SimulatedRunResult](), 0, list[object]()
         while len(replays) < MAX_REPLAYS and callbacks <= MAX_CALLBACKS:
             # Shift the heap, so that each replay's objects get different addresses.
@@ -237,7 +237,7 @@ class ScheduleSearch:
 
 
 def _replay_budget(result: SimulatedRunResult | None) -> int | None:
-    """Return a reduced callback budget if `result` did not terminate, since its replays diverge early too."""
+    """Return a smaller callback limit if `result` did not terminate, since its replays diverge early too, or None."""
     return REPLAY_CALLBACK_BUDGET if result is not None and isinstance(result.failure, NeverEnds) else None
 
 

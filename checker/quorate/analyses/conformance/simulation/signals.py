@@ -50,7 +50,7 @@ class SignalLoop(asyncio.BaseEventLoop):
         elif sig in TERMINATING_SIGNALS and machine is not None:
             machine.crash()
         elif sig in TERMINATING_SIGNALS and ThreadScheduler.current is not None:
-            ThreadScheduler.current.reject(f"{signal.Signals(sig).name} without a handler")
+            ThreadScheduler.current.reject_unsupported(f"{signal.Signals(sig).name} without a handler")
 
 
 def _current_signal_loop() -> SignalLoop | None:
@@ -68,7 +68,7 @@ def _wrap_kill(real: Callable[[int, int], None]) -> Callable[[int, int], None]:
         elif pid == os.getpid():
             loop.send_signal(sig, current_machine())
         elif ThreadScheduler.current is not None:
-            ThreadScheduler.current.reject("signals to other processes")
+            ThreadScheduler.current.reject_unsupported("signals to other processes")
 
     return kill
 

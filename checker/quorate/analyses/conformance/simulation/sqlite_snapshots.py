@@ -24,10 +24,10 @@ SQLAlchemyPool: TypeAlias = Any
 
 
 class ConnectionFinder:
-    """A finder of live SQLite connections and SQLAlchemy pools that avoids a slow heap scan for most tests.
+    """A finder of live SQLite connections and SQLAlchemy pools.
 
-    Every instance refers to its class, so there is none if the classes' reference counts equal their counts without
-    instances.
+    Every instance holds a reference to its class. The slow heap scan is therefore skipped while the reference counts of
+    these classes are the same as when they had no instances.
     """
 
     def __init__(self) -> None:

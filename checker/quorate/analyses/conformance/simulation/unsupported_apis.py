@@ -66,7 +66,7 @@ def _reject_if_simulated(feature: str, hint: str = "") -> None:
     """Fail the run if the calling thread is simulated. Other threads may use `feature` freely."""
     scheduler = current_scheduler()
     if scheduler is not None:
-        scheduler.reject(feature, *filter(None, [hint or substitute_hint(sys._getframe())]))
+        scheduler.reject_unsupported(feature, *filter(None, [hint or substitute_hint(sys._getframe())]))
 
 
 @functools.cache

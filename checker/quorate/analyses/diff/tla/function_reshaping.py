@@ -38,7 +38,7 @@ def _uncurry(term: Term, arity: int) -> Term:
 
 
 def constant_extra_keys(spec_terms: Collection[Term], model_terms: Collection[Term]) -> frozenset[Term]:
-    """Return the keys that the specification's function lacks and at which the model's value never changes."""
+    """Return the map keys that occur only in the model and have the same value in every state."""
     if not all(isinstance(term, TlaFunction) for term in (*spec_terms, *model_terms)):
         return frozenset()
     spec_keys = {key for term in spec_terms for key in _domain(term)}

@@ -16,8 +16,9 @@ DONE_LABEL = "done"
 def split_pc(
     spec: Sequence[Mapping[str, TlaValue]], model: Sequence[Mapping[str, Term]], unmatched: Sequence[str]
 ) -> dict[str, Sequence[TlaValue]]:
-    """Map each `unmatched` model variable that is a program counter to its part of `pc` in every specification state. A
-    process belongs to the variable that shares the most labels with it; return {} if that is not unique."""
+    """Split PlusCal's `pc` among the `unmatched` model variables, returning each one's part of `pc` in every
+    specification state. Each process goes to the variable that shares the most labels with it. Return {} on a tie or no
+    match."""
     if PC not in spec[0]:
         return {}
     counters = {value: _as_function(value) for value in {state[PC] for state in spec}}
@@ -50,7 +51,7 @@ def _as_function(value: TlaValue) -> TlaFunction:
 
 
 def _labels_in(term: Term) -> Iterator[Term]:
-    """Yield the values in a variable that would be labels if it were a program counter."""
+    """Yield a variable's possible PlusCal labels: the values of a map, or else the value itself."""
     yield from (item for _, item in term) if isinstance(term, TlaFunction) else (term,)
 
 

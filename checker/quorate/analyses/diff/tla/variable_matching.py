@@ -91,7 +91,8 @@ class _MatchedVariable:
         return {value: self.shape.convert(value) for value in set(self.spec_values)}
 
     def value_ids(self) -> tuple[list[int], list[str]]:
-        """Return the value ID in each state (the specification's first), and the constant locations dropped."""
+        """Return an ID for the value in each specification state, then each model state, and the constant map entries
+        that were dropped."""
         converted, ids = self._convert_spec_values(), dict[Term, int]()
         constant = constant_extra_keys(converted.values(), self.reshaped.values())
         trimmed = {term: drop_keys(shape, constant) for term, shape in self.reshaped.items()}
@@ -112,7 +113,7 @@ def _match_variables(spec_names: list[str], model_names: list[str]) -> dict[str,
 
 
 def _group_by_shared_names(shapes: Iterable[ValueShape]) -> Iterator[list[ValueShape]]:
-    """Partition shapes into groups that are connected by a shared symbolic name of the model."""
+    """Group the value shapes that share a symbolic name of the model, directly or transitively."""
     groups = list[list[ValueShape]]()
     for shape in shapes:
         related = [group for group in groups if any(shape.model_names & other.model_names for other in group)]

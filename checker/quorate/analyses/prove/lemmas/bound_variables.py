@@ -68,7 +68,7 @@ class BoundVariables:
             if isinstance(kind, NodeType):
                 names = next(node_names, "")[: min(max_nodes, kind.cardinality)]
             elif isinstance(kind, IntType) and self._is_key_type(kind):
-                names = next(int_names, "")[: 1 + self.max_per_message(kind)]
+                names = next(int_names, "")[: 1 + self.max_ints_per_message(kind)]
             elif kind in index_types:
                 names = next(index_names, "")
             self.types |= dict.fromkeys(names, kind)
@@ -157,8 +157,8 @@ class BoundVariables:
 
         return any(contains(outer) for outer in self.model.variables.values())
 
-    def max_per_message(self, kind: IntType) -> int:
-        """Return the largest number of integers of this sort in any one message, and at least 1."""
+    def max_ints_per_message(self, kind: IntType) -> int:
+        """Return the largest number of integers of the same sort as `kind` in any one message, and at least 1."""
 
         def count(part: Type) -> int:
             match part:

@@ -27,7 +27,8 @@ NODE_COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
 
 @dataclass(frozen=True)
 class NodeCountTemplate:
-    """A count of the nodes that satisfy `member` (node variable last). `...` in `source` marks an extra disjunct."""
+    """A template for an atom that counts the nodes satisfying `member`, whose last variable is the node. `source` has
+    `...` where an alternative condition can be inserted."""
 
     member: AtomTemplate
     source: str
@@ -36,7 +37,7 @@ class NodeCountTemplate:
 def choosable_templates(
     build: ModelBuild, templates: Sequence[AtomTemplate], cache: dict[Atom, Property], budget: WorkBudget
 ) -> Iterator[AtomTemplate]:
-    """Yield variants of the node-counting templates that also count the nodes which can still qualify."""
+    """Yield variants of the node-counting templates that also count nodes which may yet satisfy the condition."""
     bound = BoundVariables(build.model, 1)
     counts = [parsed for template in templates if (parsed := _parse_node_count(bound.model, template)) is not None]
     if not counts:

@@ -87,7 +87,7 @@ class ClauseSearch:
             yield search
 
     def adopt_lemmas(self, other: ClauseSearch) -> None:
-        """Start from those lemmas of another search that exist in this vocabulary and hold in its samples."""
+        """Copy another search's lemmas, if they use only this search's atoms and hold in its sampled states."""
         indices = {self.vocabulary.atoms[index].text: index for index in self.tables.usable}
         for clause in other.lemmas:
             mapped = tuple(sorted((indices.get(other.vocabulary.atoms[n].text, -1), sign) for n, sign in clause))
@@ -109,8 +109,8 @@ class ClauseSearch:
                 self._abandon(step, claim)
 
     def _abandon(self, step: CtiStep, claim: Claim) -> None:
-        """Drop a claim whose CTI is indistinguishable from a reachable state. For a lemma, treat the CTI's successor as
-        reachable too; otherwise an equivalent clause would be found again."""
+        """Drop a hypothesis whose CTI no clause can distinguish from a reachable state. If it is a lemma, treat the
+        CTI's successor as reachable, so that no equivalent clause is found again."""
         if isinstance(claim, int):
             if claim in self.goals:
                 self.failures[claim] = UnblockedCti(
@@ -173,8 +173,8 @@ class ClauseSearch:
         return frozenset(index for index, used in enumerate(self._reads) if used <= cone)
 
     def _best_candidate(self, costs: Mapping[Clause, float], action: int, claim: Claim) -> list[Clause]:
-        """Return at most one clause that best explains why `action` violates `claim`: the cheap candidate that excludes
-        the most further CTIs of this pair, with ties broken by all CTIs so far."""
+        """Return at most one low-cost clause: the one that excludes the most CTIs in which `action` violates `claim`.
+        Ties go to the clause that excludes the most CTIs overall."""
         holding = (clause for clause in sorted(costs, key=costs.__getitem__) if self.finder.holds(clause))
         min_cost = costs.get(next(holding, ()), 0.0)
         cheap = [clause for clause, cost in costs.items() if cost <= min_cost + COST_TOLERANCE]

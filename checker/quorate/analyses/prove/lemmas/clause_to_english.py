@@ -45,7 +45,7 @@ def describe_implication(premises: Sequence[str], conclusions: Sequence[str], vo
     renderer = _EnglishRenderer(vocabulary)
     ifs, thens = ([renderer.render_atom(text) for text in side] for side in (premises, conclusions))
     if not ifs:
-        sentence = f"either {', or '.join(thens)}" if len(thens) > 1 else _with_always(thens[0])
+        sentence = f"either {', or '.join(thens)}" if len(thens) > 1 else _insert_word_always(thens[0])
     elif thens:
         sentence = f"if {' and '.join(ifs)}, then {' or '.join(thens)}"
     elif len(ifs) == 1:
@@ -249,7 +249,7 @@ def _field_equalities(node: ast.expr) -> dict[str, ast.expr] | None:
     return fields
 
 
-def _with_always(text: str) -> str:
+def _insert_word_always(text: str) -> str:
     return text.replace("there is", "there is always", 1) if text.startswith("there is") else f"always {text}"
 
 

@@ -45,7 +45,7 @@ class ClauseFinder:
         self._canonical: dict[Clause, Clause] = {}
 
     def blocking_clauses(self, cti: TruthArray, atoms: Container[int], max_count: int, steps: int) -> Iterator[Clause]:
-        """Return roughly `max_count` shortest clauses over `atoms` that exclude the state with the rows `cti`."""
+        """Return about `max_count` shortest clauses over `atoms` that exclude a CTI, given as truth table rows."""
         usable = self.tables.usable
         allowed = _pack_rows(np.array([[atom in atoms for atom in usable]], dtype=np.uint8))[0]
         rows = _pack_rows(cti[:, usable]) & allowed
@@ -89,7 +89,7 @@ class ClauseFinder:
         return _HittingSetSearch(self, _to_mask(cti), _to_mask(allowed), masks)
 
     def agreeing_row(self, chosen: AtomMask, cti: AtomMask) -> AtomMask | None:
-        """Return a known reachable row that agrees with `cti` on the `chosen` atoms, or None."""
+        """Return the truth table row of a reachable state that matches `cti` on the `chosen` atoms, or None."""
         rest = self._all_rows
         for column in _set_bits(chosen):
             rest = rest & self._columns[column] if cti >> column & 1 else rest ^ (rest & self._columns[column])
@@ -98,7 +98,7 @@ class ClauseFinder:
         return _to_mask(self._rows[rest.bit_length() - 1])
 
     def holds(self, clause: Clause) -> bool:
-        """Return True if a clause holds in all samples. A refuting row is learned, so the clause does not recur."""
+        """Return True if a clause holds in all sampled states. Otherwise record a counterexample for later searches."""
         rest = self._all_rows
         for atom, positive in clause:
             column = self._columns[self._column_index[atom]]
@@ -172,7 +172,7 @@ class _HittingSetSearch:
     def run(self, size: int, steps: int, limit: int) -> int:
         """Collect about `limit` hitting sets of exactly `size` atoms within `steps`. Return the steps used."""
         self._shorter, self.hits, self.fuel, self.limit = [*self._shorter, *self.hits], [], steps, limit
-        self._extend(0, size, list(self.differences), self.usable)
+        self._extend_hitting_set(0, size, list(self.differences), self.usable)
         return steps - self.fuel
 
     def _find_unhit_row(self, chosen: AtomMask) -> AtomMask | None:
@@ -184,7 +184,7 @@ class _HittingSetSearch:
         self.differences.append((row ^ self.cti) & self.usable)
         return self.differences[-1]
 
-    def _extend(self, chosen: AtomMask, needed: int, unhit: list[AtomMask], allowed: AtomMask) -> None:
+    def _extend_hitting_set(self, chosen: AtomMask, needed: int, unhit: list[AtomMask], allowed: AtomMask) -> None:
         """Add `needed` atoms from `allowed` to `chosen`, branching on the unhit row with the fewest options."""
         self.fuel -= 1 + len(unhit) // 32
         if not unhit:
@@ -200,7 +200,7 @@ class _HittingSetSearch:
                 return
             bit = 1 << column
             allowed ^= bit
-            self._extend(chosen | bit, needed - 1, [row for row in unhit if not row & bit], allowed)
+            self._extend_hitting_set(chosen | bit, needed - 1, [row for row in unhit if not row & bit], allowed)
 
     def _add_last_atom(self, chosen: AtomMask, unhit: list[AtomMask], allowed: AtomMask) -> None:
         """Record each way to complete `chosen` with one atom that hits all remaining rows."""

@@ -48,10 +48,11 @@ class ConsecutionChecker:
         ]
         self._solver.add(
             *map(
-                self._import, (before.well_typed, self.encoding.encode_constraints(before.values), z3.Or(taken), *steps)
+                self._translate_to_context,
+                (before.well_typed, self.encoding.encode_constraints(before.values), z3.Or(taken), *steps),
             )
         )
-        self._taken = list(map(self._import, taken))
+        self._taken = list(map(self._translate_to_context, taken))
         self._variables: dict[tuple[int, int, tuple[int, ...]], tuple[Any, Any]] = {}
         self._labels: dict[tuple[int, Claim], Any] = {}
         self._claim_by_label: dict[int, Claim] = {}
@@ -60,7 +61,7 @@ class ConsecutionChecker:
         """The assumed claims that the last unsatisfiable `has_cti` query depended on."""
         self._spent = 0
 
-    def _import(self, formula: BoolTerm) -> Any:
+    def _translate_to_context(self, formula: BoolTerm) -> Any:
         return to_z3_bool(formula).translate(self.context)
 
     # -- encoding claims
@@ -77,7 +78,7 @@ class ConsecutionChecker:
     def _encode_atom(self, when: int, shape: int, ranks: tuple[int, ...]) -> BoolTerm:
         self.budget.spend(self.vocabulary.shapes[shape].weight, ENCODE_RATE)
         state = self.states[when].values
-        value, faults = evaluate_property(self.compiled.system, self.compiled.ground(shape, ranks), [state, state])
+        value, faults = evaluate_property(self.compiled.system, self.compiled.ground_atom(shape, ranks), [state, state])
         return and_(value, *(not_(fails) for _, fails in faults))
 
     def _literal(self, when: int, atom: int, positive: bool, assignment: Assignment) -> Any:
@@ -86,19 +87,19 @@ class ConsecutionChecker:
         key = when, shape, tuple([assignment[name] for name in names])
         if key not in self._variables:
             variable = z3.Bool(f"condition {len(self._variables)}", self.context)
-            self._solver.add(variable == self._import(self._encode_atom(*key)))
+            self._solver.add(variable == self._translate_to_context(self._encode_atom(*key)))
             self._variables[key] = z3.Not(variable), variable
         return self._variables[key][positive]
 
     def _ground_instances(self, when: int, clause: Clause) -> Iterator[list[Any]]:
-        """Yield the literals of each ground instance of a clause. For `AFTER`, the literals are negated and one
-        assignment per orbit of symmetric nodes suffices."""
+        """Yield the literals of each ground instance of a clause. In the post-state (`AFTER`), the literals are
+        negated, and instances that differ only by symmetric nodes are yielded once."""
         used = {name for atom, _ in clause for name in self.vocabulary.atoms[atom].names}
         bound = {name: kind for name, kind in self.compiled.bound.items() if name in used}
         for ranks in enumerate_assignments(bound, exhaustive=when == BEFORE):
             yield [self._literal(when, atom, sign == (when == BEFORE), ranks) for atom, sign in clause]
 
-    def _label(self, when: int, claim: Claim) -> Any:
+    def _assumption_literal(self, when: int, claim: Claim) -> Any:
         """Return an assumption literal that implies the claim before the step, or its negation after the step."""
         if (when, claim) not in self._labels:
             label = self._labels[when, claim] = z3.Bool(f"claim {len(self._labels)}", self.context)
@@ -112,13 +113,13 @@ class ConsecutionChecker:
             # A step invariant takes the state after the step, then the state before it.
             states = reversed(self.states) if self._is_step_invariant(claim) else (self.states[when],)
             holds = self.encoding.encode_property(claim, *(state.values for state in states))
-            return self._import(holds if when == BEFORE else not_(holds))
+            return self._translate_to_context(holds if when == BEFORE else not_(holds))
         inner, outer = (z3.Z3_mk_or, z3.Z3_mk_and) if when == BEFORE else (z3.Z3_mk_and, z3.Z3_mk_or)
-        parts = [self._fast_join(inner, literals) for literals in self._ground_instances(when, claim)]
+        parts = [self._fast_and_or(inner, literals) for literals in self._ground_instances(when, claim)]
         self.budget.spend(len(parts) / 20, ENCODE_RATE)
-        return self._fast_join(outer, parts)
+        return self._fast_and_or(outer, parts)
 
-    def _fast_join(self, join: Any, parts: Sequence[Any]) -> Any:
+    def _fast_and_or(self, join: Any, parts: Sequence[Any]) -> Any:
         """Build a z3 `And` or `Or` through the C API. The Python wrappers' argument checks take 20 times as long."""
         return z3.BoolRef(join(self.context.ref(), len(parts), _ast_array(parts)), self.context)
 
@@ -128,10 +129,10 @@ class ConsecutionChecker:
     # -- queries
 
     def has_cti(self, claim: Claim, assumed: Iterable[Claim], action: int | None = None) -> bool:
-        """Return True if a step violates `claim` under `assumed`. See `last_cti` if so, and `unsat_core` if not."""
-        labels = [self._label(BEFORE, other) for other in assumed if not self._is_step_invariant(other)]
+        """Return True if a step can violate `claim` given `assumed`. Then read `last_cti`, otherwise `unsat_core`."""
+        labels = [self._assumption_literal(BEFORE, other) for other in assumed if not self._is_step_invariant(other)]
         taken = [] if action is None else [self._taken[action]]
-        if self._is_satisfiable([self._label(AFTER, claim), *taken, *labels]):
+        if self._is_satisfiable([self._assumption_literal(AFTER, claim), *taken, *labels]):
             return True
         core = (self._claim_by_label.get(label.get_id()) for label in self._solver.unsat_core())
         self.unsat_core = frozenset(other for other in core if other is not None)
@@ -140,7 +141,7 @@ class ConsecutionChecker:
     def is_inductive(self, clause: Clause, assumed: Iterable[Claim]) -> bool:
         """Return True if a clause is inductive relative to `assumed`. Its encoding is not kept, as most are
         rejected."""
-        labels = [self._label(BEFORE, claim) for claim in assumed if not self._is_step_invariant(claim)]
+        labels = [self._assumption_literal(BEFORE, claim) for claim in assumed if not self._is_step_invariant(claim)]
         return not self._is_satisfiable(labels, self._encode_claim(BEFORE, clause), self._encode_claim(AFTER, clause))
 
     def can_become_true(self, clause: Clause) -> bool:

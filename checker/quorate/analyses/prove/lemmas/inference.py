@@ -9,7 +9,7 @@ from contextlib import suppress
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
 from quorate.analyses.prove.lemmas.clause_to_python import clause_to_lemma
-from quorate.analyses.prove.lemmas.parameterized_support import ParameterizedSupport
+from quorate.analyses.prove.lemmas.parameterized_support import SupportingLemmaFinder
 from quorate.analyses.prove.lemmas.samples import MAX_STATES
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, load_lemmas
 from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabulary_schedule
@@ -17,7 +17,7 @@ from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, WorkBudge
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.reasons.parameterized import InferenceFailure, LemmasTimedOut, NoLemmaBlocksCti, NotGeneralized
+from quorate.data.reasons.parameterized import InferenceFailure, LemmasTimedOut, NoLemmaBlocksCti, OnlyInstanceProved
 from quorate.data.results import FoundLemma
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
@@ -87,7 +87,7 @@ class LemmaInference:
                 return
 
     def _prove_or_enlarge(self, search: ClauseSearch) -> ClauseSearch:
-        """Attempt the parameterized proof, moving to larger sizes while they yield new CTIs. Return the last search."""
+        """Try the parameterized proof, searching larger instances while they yield new CTIs. Return the last search."""
         self._prove_parameterized(search)
         if self.failure is None or search.failures:
             return search
@@ -99,7 +99,7 @@ class LemmaInference:
         return search
 
     def _prove_parameterized(self, search: ClauseSearch) -> None:
-        """Keep the lemmas of `search` that the parameterized proof needs, if they prove more goals than before."""
+        """Try a parameterized proof with the lemmas of `search`. If it proves more goals, store the lemmas it uses."""
         minimal = [search.lemmas.index(clause) for clause in search.minimize()]
         if not self.lemmas:
             # Even without a parameterized proof, these lemmas are valid at the sizes that were searched.
@@ -111,7 +111,9 @@ class LemmaInference:
             return search.finder.cost(search.lemmas[index - offset]) if index >= offset else 0.0
 
         try:
-            prover = ParameterizedSupport(self.build, [*self.properties, *lemmas], search.goals, self.free, self.budget)
+            prover = SupportingLemmaFinder(
+                self.build, [*self.properties, *lemmas], search.goals, self.free, self.budget
+            )
         except LoadError:
             self.failure = self._explain_failure(search, {})
             return
@@ -138,7 +140,7 @@ class LemmaInference:
                 prop.name, cti.action, replay_trace(search.build.model, prop, cti.action, cti.states)
             )
         for index, action in unproved.items():
-            return NotGeneralized(self.properties[index].name, str(search.build.model), action)
+            return OnlyInstanceProved(self.properties[index].name, str(search.build.model), action)
         return None
 
     def _render_lemmas(self, clauses: Sequence[Clause], vocabulary: Vocabulary) -> tuple[FoundLemma, ...]:

@@ -65,7 +65,7 @@ class SortResolver(Resolver):
 def with_declared_types(model: Model) -> tuple[Model, SortResolver]:
     """Return a copy of a model that uses integer sorts, and its resolver. The copy is only for inspecting types."""
     clone, resolver = copy.copy(model), SortResolver(model)
-    clone._resolve(resolver)
+    clone._resolve_declarations(resolver)
     return clone, resolver
 
 
@@ -77,7 +77,8 @@ def parameters_in(value: Any) -> frozenset[str]:
 
 
 def is_same_sort(a: Type, b: Type) -> bool:
-    """Return True if two integer types' upper bounds share a parameter or, if one is a literal, differ by at most 1."""
+    """Guess whether two integer types measure the same quantity. Their upper bounds must share a parameter or, if one
+    bound is a literal, differ by at most 1."""
     if not isinstance(a, IntType) or not isinstance(b, IntType):
         return False
     params_a, params_b = (parameters_in(kind.declared.hi if isinstance(kind, DeclaredInt) else 0) for kind in (a, b))

@@ -28,7 +28,7 @@ IntMatrix = NDArray[np.int64]
 def linear_equalities(
     atoms: AtomGenerator, existential: Sequence[Atom], samples: Sequence[StateSample], budget: WorkBudget
 ) -> Iterator[Atom]:
-    """Return equations that hold in all sampled states, or in all that agree on a flag or an `existential` atom."""
+    """Return linear equations that hold in all sampled states, or in all that agree on a flag or `existential` atom."""
     model = atoms.model
     counters = [text for text, _ in atoms.integers if not BOUND_VARIABLE.search(text)]
     sizes = [f"m.{name}" for name, param in model.parameters().items() if not param.choices and not param.is_bound]
@@ -43,7 +43,7 @@ def linear_equalities(
     equations = dict[str, None]()
     for terms, loop in groups:
         terms, conditions = terms[:MAX_COLUMNS], flags[:MAX_FLAGS]
-        table = _evaluate([*terms, *conditions], loop, atoms, samples, budget)
+        table = _evaluate_in_samples([*terms, *conditions], loop, atoms, samples, budget)
         values, truths = table[:, : len(terms)], table[:, len(terms) :].T
         for rows in (values, *(values[truth == value] for truth in truths for value in (1, 0))):
             if len(np.unique(rows, axis=0)) > 2:
@@ -75,7 +75,7 @@ def _aggregate_terms(atoms: AtomGenerator) -> Iterator[str]:
                 )
 
 
-def _evaluate(
+def _evaluate_in_samples(
     terms: Sequence[str], loop: str, atoms: AtomGenerator, samples: Sequence[StateSample], budget: WorkBudget
 ) -> IntMatrix:
     """Evaluate source expressions with Python in states of each sample. Return one column per expression."""

@@ -28,7 +28,7 @@ MATCHING_ONLY = (True,)
 """The solver mode that uses only E-matching, which either finds a proof at once or gives up."""
 
 
-class ParameterizedSupport:
+class SupportingLemmaFinder:
     """A search for the properties that make the `goals` inductive for all values of the `free` parameters. Raises
     LoadError if a declaration cannot be encoded without concrete values for them."""
 
@@ -52,8 +52,8 @@ class ParameterizedSupport:
     def minimize(
         self, chosen: Iterable[int], cost: Callable[[int], float], suffices: Callable[[list[int]], bool]
     ) -> list[int]:
-        """Return the properties that the goals need, preferring those `chosen` and dropping costly redundant ones
-        first. `suffices` tests a subset at a fixed size, as a cheap filter."""
+        """Return a small set of properties that proves the goals, preferring the `chosen` ones and those of low `cost`.
+        `suffices` tests a subset at a fixed size, as a cheap filter."""
         allowed = list(self._encodable)
         support, self.unproved = self._find_support([n for n in allowed if n in {*self.goals, *chosen}], allowed)
         self.goals = [goal for goal in self.goals if goal not in self.unproved]

@@ -65,7 +65,7 @@ def _is_relational(atom: Atom, bound: BoundVariables) -> bool:
 
 
 def existential_atoms(atoms: AtomGenerator) -> Iterator[Atom]:
-    """Yield atoms stating that some node satisfies a condition; for ordered nodes, also on one side of an index."""
+    """Yield atoms stating that some node satisfies a condition, optionally among those below or above an index."""
     for kind, (first, *_) in atoms.bound.by_type().items():
         if isinstance(kind, NodeType):
             conditions = atoms.node_conditions(first)

@@ -99,7 +99,7 @@ def _insert_beam(store: VisitedSet, expander: Expander, states: PackedStates) ->
             return
         chunk = np.ascontiguousarray(states[begin : begin + BEAM_SIZE // 4])
         ctypes.memmove(batch.buffer, chunk.ctypes.data, chunk.nbytes)
-        expander.main.clear_recent()
+        expander.main.clear_duplicate_filters()
         batch.filter_duplicates(store, len(chunk))
         store.insert(*batch.addresses, batch.count)
 
@@ -147,8 +147,8 @@ def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None
 
 
 def grow_to_fit(build: ModelBuild, limit: int, fixed: Collection[str], sort: type[IntType | NodeType]) -> ModelBuild:
-    """Grow an instance, except for the `fixed` parameters, until the bound variables of each type in `sort` can take
-    distinct values. For example, lemmas over three ballots need three ballots."""
+    """Enlarge a model instance until the quantified variables of each type in `sort` can take distinct values. For
+    example, lemmas over three ballots need three ballots. The `fixed` parameters are not changed."""
 
     def fit(instance: ModelBuild) -> int:
         groups = BoundVariables(instance.model, limit).by_type()

@@ -75,17 +75,17 @@ class _TemplateExtractor:
             free |= fields
         for guard in guards:
             for leaf in _atomic_conditions(guard):
-                text = self._normalize(leaf, self_name, free)
+                text = self._normalize_source(leaf, self_name, free)
                 if text is not None and _is_informative(leaf):
                     yield _make_template(text, free, _readability_cost(leaf))
             if (
                 isinstance(guard, ast.BoolOp)
-                and (text := self._normalize(guard, self_name, free))
+                and (text := self._normalize_source(guard, self_name, free))
                 and self._is_state_independent(text)
             ):
                 # For example, which nodes are neighbors.
                 yield _make_template(text, free, 1.0)
-        texts = ((guard, self._normalize(guard, self_name, free)) for guard in guards)
+        texts = ((guard, self._normalize_source(guard, self_name, free)) for guard in guards)
         conjuncts = [
             f"({text})" if isinstance(guard, ast.BoolOp) else text for guard, text in texts if text is not None
         ]
@@ -117,7 +117,7 @@ class _TemplateExtractor:
         for child in ast.iter_child_nodes(node):
             if isinstance(child, ast.Compare | ast.Call) and _is_informative(child):
                 leaf = next(iter(_atomic_conditions(child)))
-                text = self._normalize(leaf, self_name, free)
+                text = self._normalize_source(leaf, self_name, free)
                 if text is not None and (FREE_MARKER.search(text) or isinstance(leaf, ast.Compare)):
                     yield _make_template(text, free, _readability_cost(leaf))
             yield from self._from_subexpressions(child, self_name, free)
@@ -140,10 +140,10 @@ class _TemplateExtractor:
         """Yield the model's boolean helpers, such as `majority`, applied to all state variables of a matching type."""
         for call, free in helper_applications(self.model):
             condition = self.inliner.inline(call, "m")
-            if is_boolean_expression(condition) and (text := self._normalize(condition, "m", free)) is not None:
+            if is_boolean_expression(condition) and (text := self._normalize_source(condition, "m", free)) is not None:
                 yield _make_template(text, free, CALL_WEIGHT)
 
-    def _normalize(self, node: ast.expr, self_name: str, free: FreeTypes) -> str | None:
+    def _normalize_source(self, node: ast.expr, self_name: str, free: FreeTypes) -> str | None:
         """Return source over `m` with free variables replaced by markers, or None if it uses any other name."""
         renamer = _TemplateRenamer(node, self_name, free, self.allowed_names)
         text = ast.unparse(renamer.visit(ast.parse(ast.unparse(node), mode="eval").body))

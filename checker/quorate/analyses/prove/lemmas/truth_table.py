@@ -30,15 +30,15 @@ Assignments: TypeAlias = NDArray[np.int64]
 
 
 class CompiledVocabulary:
-    """A vocabulary compiled to IR for one model instance. `bound` holds the variables' types in that instance."""
+    """The atoms of lemma search, compiled to IR for one model instance. `bound` holds their variables' types."""
 
     def __init__(self, build: ModelBuild, vocabulary: Vocabulary) -> None:
         self.build, self.vocabulary = build, vocabulary
         self.bound = vocabulary.variables.types_in(build.model)
         self.system = build.system(vocabulary.properties)
 
-    def ground(self, shape: int, ranks: Sequence[int]) -> ir.PropertyIR:
-        """Return the IR of an atom shape with its variables bound to the values of the given `ranks`."""
+    def ground_atom(self, shape: int, ranks: Sequence[int]) -> ir.PropertyIR:
+        """Return the IR of an atom with its variables replaced by the values at the indices `ranks`."""
         prop = self.system.properties[shape]
         assert isinstance(prop.condition, ir.Fold)
         bindings: list[ir.Statement] = []
@@ -72,7 +72,7 @@ class TruthTable:
         self._functions = compile_truth_functions(replace(self.compiled.system, actions=()), sample.build.cache_dir)
         states = sample.states[: min(MAX_TABLE_STATES, MAX_TABLE_VALUES // max(1, self._starts[-1]) + 1)]
         budget.spend(len(states) * self._starts[-1], NATIVE_EVAL_RATE)
-        self._atom_values = self._evaluate(states)
+        self._atom_values = self._evaluate_atoms(states)
         fails = self._atom_values.max(axis=0, initial=0) == EVALUATION_FAILED
         broken = {
             shape for shape in range(len(self._dims)) if fails[self._starts[shape] : self._starts[shape + 1]].any()
@@ -80,8 +80,8 @@ class TruthTable:
         self.failing = {atom for atom, (shape, _) in enumerate(vocabulary.shape_uses) if shape in broken}
         self._literals: dict[tuple[int, bool], TruthArray] = {}
 
-    def _evaluate(self, states: PackedStates) -> TruthArray:
-        """Return one row per state, holding the value of every shape under every assignment."""
+    def _evaluate_atoms(self, states: PackedStates) -> TruthArray:
+        """Return one row per state, holding the value of each representative atom under every assignment."""
         states, values = np.ascontiguousarray(states), np.empty((len(states), self._starts[-1]), dtype=np.uint8)
         job = (ctypes.c_uint64 * Job.CELLS)()
         job[Job.STORE], job[Job.END], job[Job.CAPACITY] = states.ctypes.data, len(states), values.shape[1]
@@ -93,7 +93,7 @@ class TruthTable:
 
     def state_rows(self, state: tuple[int, ...], assignments: Assignments) -> TruthArray:
         """Return the rows of an arbitrary packed state. An atom whose evaluation fails counts as false."""
-        values = self._evaluate(np.array([state], dtype=np.uint64))[0]
+        values = self._evaluate_atoms(np.array([state], dtype=np.uint64))[0]
         rows: TruthArray = values[self._offsets + assignments @ self._strides] & 1
         return rows
 

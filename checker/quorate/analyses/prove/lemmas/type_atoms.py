@@ -57,7 +57,7 @@ class AtomGenerator:
         yield from self.cell_atoms
         yield from self._network_atoms()
         if self.rich:
-            yield from self._rich_equalities()
+            yield from self._extra_equality_atoms()
 
     def node_conditions(self, name: str) -> list[str]:
         """Return the source of the atoms whose only variable is `name`, with that variable renamed to `one`."""
@@ -141,7 +141,7 @@ class AtomGenerator:
                     if is_same_sort(sort, index_sort) and not BOUND_VARIABLE.search(text):
                         yield from _comparisons(f"{name}.index", text)
 
-    def _rich_equalities(self) -> Iterator[Atom]:
+    def _extra_equality_atoms(self) -> Iterator[Atom]:
         """Yield atoms of the form `a == b + 1` for integers and `a == b` for boolean flags."""
         for (a, sort_a), (b, sort_b) in itertools.permutations(self.integers, 2):
             if is_same_sort(sort_a, sort_b) and len({*BOUND_VARIABLE.findall(f"{a} {b}")}) <= 1:
@@ -185,7 +185,7 @@ class AtomGenerator:
     def _field_terms(self, kind: Type) -> list[str]:
         """Return candidate values of a message field: bound variables, constants, or cells such as a node's term."""
         terms = self.bound.terms(kind)
-        if isinstance(kind, IntType) and self.bound.max_per_message(kind) == 1:
+        if isinstance(kind, IntType) and self.bound.max_ints_per_message(kind) == 1:
             terms += [text for text, sort in self.cells if is_same_sort(sort, kind)]
         return terms
 

@@ -64,14 +64,15 @@ class Vocabulary:
             unique.setdefault(atom.text, atom)
         self.atoms = tuple(unique.values())
         self.shapes: list[Atom] = []
-        self.shape_uses = list(self._assign_shapes())
+        self.shape_uses = list(self._group_atoms_by_renaming())
         self.properties = self._shape_properties(cache)
 
     @property
     def bound(self) -> Mapping[str, Type]:
+        """The type of each quantified variable, by name."""
         return self.variables.types
 
-    def _assign_shapes(self) -> Iterator[tuple[int, tuple[str, ...]]]:
+    def _group_atoms_by_renaming(self) -> Iterator[tuple[int, tuple[str, ...]]]:
         shapes: dict[str, tuple[int, list[str]]] = {}
         for atom in self.atoms:
             order = list(dict.fromkeys(name for name in BOUND_VARIABLE.findall(atom.text) if name in atom.names))

@@ -26,8 +26,8 @@ NODE_VARIABLES = 3
 def vocabulary_schedule(
     build: ModelBuild, fixed: Collection[str], spaces: StateSpaceCache, budget: WorkBudget
 ) -> Iterator[tuple[list[StateSample], Vocabulary, bool]]:
-    """Yield increasingly expressive vocabularies, each with its state samples and whether it has choosable atoms. The
-    parameters in `fixed` are never increased."""
+    """Yield (state samples, vocabulary, flag) for increasingly expressive vocabularies, never increasing the `fixed`
+    parameters. The flag is True if some atoms count the nodes that can still join a quorum."""
     cache, templates = dict[Atom, Property](), extract_templates(build.model)
     nodes = {*build.model._node_counts(), *fixed}
     # In voting protocols, many clauses hold with three ballots but fail with four.

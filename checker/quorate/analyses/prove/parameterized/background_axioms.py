@@ -89,7 +89,7 @@ class AxiomStore:
         general = (*self.params.assumptions, *self.costly_axioms.values())
         return [*((frozenset(), fact) for fact in general), *self._axioms]
 
-    def register(self, name: str) -> bool:
+    def register_function(self, name: str) -> bool:
         """Record a function name, and return True if it was not recorded before."""
         is_new = name not in self._declared_names
         self._declared_names.add(name)

@@ -28,7 +28,7 @@ CountGroup = tuple[list[Any], BoolTerm, IntTerm]
 
 @dataclass(frozen=True)
 class CountExpr:
-    """A linear expression over cardinalities: `factor` times the total weight of `groups`, plus `offset`."""
+    """A symbolic count: `factor` times a sum of weighted set cardinalities (`groups`), plus `offset`."""
 
     groups: tuple[CountGroup, ...]
     offset: int = 0
@@ -58,7 +58,7 @@ class CountExpr:
         return CountExpr((*groups, ([], condition, self.offset)) if self.offset else groups)
 
     def summed_over(self, variables: list[Any], guard: BoolTerm, copies: IntTerm) -> list[CountGroup]:
-        """Return the groups of the sum of this count over a domain whose elements occur `copies` times each."""
+        """Return the summands of this count's sum over all `variables` that satisfy `guard`, each `copies` times."""
         constant = [(variables, guard, self.offset * copies)] if self.offset else []
         factor = copies if self.factor == 1 else self.factor * copies
         return constant + [
@@ -104,7 +104,7 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
         if is_valid(equal_terms(size, threshold)):
             return theory.for_all_nodes(node, predicate)
     if is_valid(equal_terms(threshold, 2)):
-        return not_(_at_most_one(count))
+        return not_(_encode_at_most_one(count))
     if node is not None:
         number = theory.sums.count_nodes(node, predicate) if _needs_arithmetic(theory, node, threshold) else None
         return theory.exists_quorum(node, threshold, predicate) if number is None else not_(int_lt(number, threshold))
@@ -112,8 +112,8 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
 
 
 def _needs_arithmetic(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
-    """Return True if the threshold `k` is unrelated to the number of nodes. Any other threshold may be a quorum size,
-    and z3 handles quorum axioms better than arithmetic."""
+    """Return True if the threshold `k` is unrelated to the number of nodes, and so cannot be a quorum size. Possible
+    quorum sizes use quorum axioms instead, which z3 handles better than arithmetic."""
     size = theory.params.node_count(node)
     return not find_symbols(k).keys() & find_symbols(size).keys() and not theory.params.is_valid(int_lt(size, k + k))
 
@@ -128,8 +128,8 @@ def _as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | No
     return theory.node_type_of(variables[0]), lambda node: substitute(guard, [(variables[0], node)])
 
 
-def _at_most_one(count: CountExpr) -> BoolTerm:
-    """Encode that no member has a weight above 1 and that all groups together have at most one member."""
+def _encode_at_most_one(count: CountExpr) -> BoolTerm:
+    """Encode `count <= 1` with quantifiers: at most one element is counted, and its weight is at most 1."""
     claims: list[BoolTerm] = []
     for i, (variables, guard, weight) in enumerate(count.groups):
         claims.append(for_all(variables, implies(guard, int_lt(weight, 2))))
@@ -170,6 +170,6 @@ def encode_sum(theory: ModelTheory, variables: list[Any], guard: BoolTerm, summa
     return total
 
 
-def count_shapes(shapes: Sequence[tuple[list[Any], BoolTerm, Any]]) -> CountExpr:
-    """Return the number of values that match any of the shapes, each with weight 1."""
+def count_matching_values(shapes: Sequence[tuple[list[Any], BoolTerm, Any]]) -> CountExpr:
+    """Return a symbolic count of the values described by `shapes`, a list of (variables, guard, value) triples."""
     return CountExpr(tuple((variables, guard, 1) for variables, guard, _ in shapes))

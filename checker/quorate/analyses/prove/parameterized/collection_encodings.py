@@ -46,6 +46,7 @@ class FirstOrderCollection(FirstOrderEncoding):
         yield True, "", (self.theory.skolem_term(handle, self.equal(self.contents(handle), value)),)
 
     def shapes(self) -> Iterator[ValueShape]:
+        """Yield (variables, guard, value) for an arbitrary collection of this type, for use in quantifiers."""
         variable = fresh_var("turn", self._sort())
         yield [variable], True, self.contents(variable)
 
@@ -67,6 +68,7 @@ class FirstOrderFunction(FirstOrderCollection):
         self.keys, self.values = theory.encoding(keys), theory.encoding(values)
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
+        """Return an unconstrained collection, backed by uninterpreted functions."""
         return functools.partial(self._apply_uninterpreted, name, keys)
 
     def _apply_uninterpreted(self, name: str, keys: Sequence[Any], key: Value) -> Value:
@@ -135,6 +137,7 @@ class FirstOrderSeq(FirstOrderCollection):
         self.is_short = kind.max_len <= MAX_UNROLLED_LENGTH
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
+        """Return a sequence with arbitrary elements and any length that its type allows."""
         max_len = self.kind.max_len
         length = self.theory.encoding(UNBOUNDED_COUNT if max_len >= UNBOUNDED_LENGTH else IntType(0, max_len)).unknown(
             f"{name}#", keys

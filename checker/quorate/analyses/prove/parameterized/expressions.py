@@ -12,7 +12,7 @@ from quorate.analyses.prove.parameterized.cardinality import (
     CountExpr,
     CountGroup,
     compare_count,
-    count_shapes,
+    count_matching_values,
     count_to_term,
     encode_sum,
 )
@@ -214,7 +214,9 @@ class ParameterizedEvaluator(SymbolicExecutor):
 
     def _length(self, kind: Any, value: Value) -> Any:
         if isinstance(kind, SetType):
-            return count_shapes([(v, and_(c, value(x)), x) for v, c, x in self.theory.encoding(kind.element).shapes()])
+            return count_matching_values(
+                [(v, and_(c, value(x)), x) for v, c, x in self.theory.encoding(kind.element).shapes()]
+            )
         if isinstance(kind, BagType):
             return CountExpr(tuple((v, c, value(x)) for v, c, x in self.theory.encoding(kind.element).shapes()))
         if isinstance(kind, MapType):
@@ -287,7 +289,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 return TaggedRecord(next(i for i, alt in enumerate(target.options) if alt.name == source.name), value)
         raise CannotEncode(f"unsupported conversion of {source.describe()} to {target.describe()}")
 
-    def eval_display(self, node: ir.Display) -> Value:
+    def eval_collection_literal(self, node: ir.Display) -> Value:
         kind = node.type
         items = [self.storable(element) for element in node.elements]
         if isinstance(kind, SeqType):
@@ -306,7 +308,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
     # -- comprehensions
 
     def iterations(self, loops: tuple[ir.Loop, ...]) -> Iterator[SymbolicIteration]:
-        """Yield one generic iteration of nested loops per element shape, with the loop locals bound."""
+        """Yield (variables, guard, multiplicity) for each symbolic iteration of nested loops, binding their locals."""
         if not loops:
             yield [], True, 1
             return
@@ -423,7 +425,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 if max_len < min(container.type.max_len, UNBOUNDED_LENGTH):
                     self.fail_if(int_lt(max_len, last), node.site)
             case ir.AllOf(IntType() as kind):
-                first, last = params.term(kind.bounds[0]), sequences.plus(params.term(kind.bounds[1]), 1)
+                first, last = params.term(kind.bounds[0]), sequences.int_add(params.term(kind.bounds[1]), 1)
             case ir.AllOf(NodeType(symmetric=False) as kind):
                 first, last = 0, params.node_count(kind)
             case _:
@@ -433,10 +435,10 @@ class ParameterizedEvaluator(SymbolicExecutor):
             sequence: SymbolicSeq = self.theory.encoding(node.type).from_items([element for _, element in elements])
             return sequence
         [([index], element)] = elements
-        length = sequences.minus(last, first)
+        length = sequences.int_sub(last, first)
 
         def element_at(offset: Any) -> Value:
-            return substitute(element, [(index, to_term(sequences.plus(offset, first)))])
+            return substitute(element, [(index, to_term(sequences.int_add(offset, first)))])
 
         return SymbolicSeq(ite(int_lt(length, 0), 0, length), element_at)
 
@@ -513,7 +515,7 @@ def _is_enumerable(theory: ModelTheory, kind: Type) -> bool:
 
 
 def _conversion_source(params: SymbolicParameters, node: ir.Fold) -> ir.Expr | None:
-    """Return the source of a comprehension that only converts a collection's type, if its encoding is unchanged."""
+    """Return the input of a comprehension that only converts a collection to an identically encoded type, or None."""
     source, kind = conversion_operand(node), node.type
     if source is None or type(source.type) is not type(kind):
         return None

@@ -37,10 +37,10 @@ class HypothesisSelector:
         The goal itself is never dropped."""
         key = goal, action, hypotheses
         if key not in self._cache:
-            self._cache[key] = None if self._encoding is None else self._core_for(self._encoding, *key)
+            self._cache[key] = None if self._encoding is None else self._minimal_unsat_core(self._encoding, *key)
         return self._cache[key]
 
-    def _core_for(
+    def _minimal_unsat_core(
         self, encoding: ModelEncoding, goal: int, action: int, hypotheses: Sequence[int]
     ) -> tuple[int, ...] | None:
         before, step = encoding.pre_state, encoding.action_steps[action]

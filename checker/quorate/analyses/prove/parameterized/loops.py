@@ -103,9 +103,9 @@ def is_local_expr(node: ir.Expr) -> bool:
 
 
 class ParallelLoopSummary:
-    """The combined effect of all iterations of a loop that access disjoint locations.
+    """The combined effect of a loop whose iterations access disjoint locations.
 
-    `positions` locates each loop variable in the keys of every accessed location, by tag within a message.
+    `positions` gives each loop variable's position in the keys of those locations, with the tag if inside a message.
     """
 
     def __init__(self, variables: Sequence[Any], positions: Sequence[KeyPosition]) -> None:

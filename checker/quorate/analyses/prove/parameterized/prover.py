@@ -62,7 +62,7 @@ class ParameterizedProver(Prover):
         super().__init__(build, solver.properties, query_time, stopped, report)
         self._workers = workers
 
-    def _dispatch(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
+    def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         """Answer queries in batches. Skip a goal's remaining queries once one of its steps is unproved."""
         failed_goals, waiting = set[int](), list(queries)
         while waiting:
@@ -76,14 +76,14 @@ class ParameterizedProver(Prover):
 
     def find_dead_actions(self, pool: SolverPool) -> tuple[str, ...]:
         """Return the names of the actions that are disabled in every state that satisfies the proved invariants."""
-        proved = tuple(number for number in self.proved() if self.properties[number].kind == "invariant")
+        proved = tuple(number for number in self.proved_properties() if self.properties[number].kind == "invariant")
         queries = [
             Query("idle", -1, action, proved, seconds=min(self.query_time, MAX_SECONDS) / 4) for action in self.actions
         ]
         answers = pool.answers(queries, self.stopped)
         return tuple(self.action_names[query.action] for query, answer in answers if answer.status == "yes")
 
-    def explain_gap(self, goal: int) -> ProofGap:
+    def first_unproved_obligation(self, goal: int) -> ProofGap:
         """Return the first obligation of `goal` that z3 could not prove."""
         name = self.properties[goal].name
         at_start = self.base_cases[goal].why
@@ -181,12 +181,12 @@ def _attempt_proof(
     prover = ParameterizedProver(solver.build, solver, query_time, stopped, report, workers=workers)
     with open_solver_pool(lambda: encoded.supported_solver, workers) as pool:
         prover.run(pool, targets, 1)
-        proven = [number for number in targets if number in prover.proved()]
+        proven = [number for number in targets if number in prover.proved_properties()]
         dead_actions = prover.find_dead_actions(pool) if proven else ()
-        gaps = tuple(prover.explain_gap(goal) for goal in targets if goal not in proven)
+        gaps = tuple(prover.first_unproved_obligation(goal) for goal in targets if goal not in proven)
         no_failure = prove_no_failure(prover, pool, solver.system) if proven else NoFailureProof()
     if proven:
-        validate_encoding(solver, build.model, sorted(prover.proved()))
+        validate_encoding(solver, build.model, sorted(prover.proved_properties()))
     assumptions = _collect_assumptions(build, solver, names, proven, no_failure) if proven else ProofAssumptions()
     explainer = ProofExplainer(prover, ())
     proved = assumptions.annotate_all(prover.result(goal, explainer) for goal in proven)
@@ -200,7 +200,7 @@ def _attempt_proof(
 def _collect_assumptions(
     build: ModelBuild, solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof
 ) -> ProofAssumptions:
-    """Return the assumptions of a parameterized proof. Only the obligation that no step fails uses constraints."""
+    """Return a parameterized proof's assumptions, including only the constraints needed to show that no step fails."""
     system = solver.system
     clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in safety.clauses]
     bounds = proof_bounds(solver.model, system, free, [system.properties[goal] for goal in goals], clauses)

@@ -239,8 +239,8 @@ class ParameterizedSolver:
         return {~n: evaluator.evaluate(clause.condition) for n, clause in enumerate(constraint_clauses(self.system))}
 
     def _check_implied(self, query: Query, later: Mapping[int, BoolTerm]) -> QueryAnswer:
-        """Check whether the `later` properties imply the goal within one state, so that it is inductive if they are.
-        Using only later properties rules out circular reasoning."""
+        """Check whether the goal follows, within one state, from properties `later` in the list, and so is inductive if
+        they are. Using only later properties rules out circular reasoning."""
         key = query.goal, tuple(later)
         if key not in self._implication_cache:
             violated = not_(self.hypothesis(query.goal))

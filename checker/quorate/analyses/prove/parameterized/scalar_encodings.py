@@ -55,11 +55,11 @@ class FirstOrderEncoding:
         raise CannotEncode(f"unsupported initial value of {self.kind.describe()}")
 
     def cases(self, value: Value) -> Iterator[ShapeCase]:
-        """Yield the shapes that `value` may have when it is used in a message, key or element."""
+        """Split a message, key or element by its possible shapes; yield each one's guard, name and scalar terms."""
         raise CannotEncode(f"unsupported use of {self.kind.describe()} in a message, key or element")
 
     def shapes(self) -> Iterator[ValueShape]:
-        """Yield shapes over fresh variables that together cover all values of the type."""
+        """Yield one symbolic value over fresh variables for each shape, such as a variant, that the type allows."""
         raise CannotEncode(f"unsupported use of {self.kind.describe()} in a message, key or element")
 
     def equal(self, a: Value, b: Value) -> BoolTerm:
@@ -81,7 +81,11 @@ class FirstOrderScalar(FirstOrderEncoding):
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
         function = z3.Function(name, *(key.sort() for key in keys), self.sort())
-        if function.range() == z3.IntSort() and not name.startswith(CONTENTS_PREFIX) and self.theory.register(name):
+        if (
+            function.range() == z3.IntSort()
+            and not name.startswith(CONTENTS_PREFIX)
+            and self.theory.register_function(name)
+        ):
             arguments = [fresh_var("key", key.sort()) for key in keys]
             self.theory.add_axiom(for_all(arguments, self.in_range(function(*arguments))), function)
         return function(*keys)
@@ -247,7 +251,7 @@ class FirstOrderRecord(FirstOrderEncoding):
 
 
 def product_of_cases(encodings: Sequence[FirstOrderEncoding], values: Sequence[Value]) -> list[ShapeCase]:
-    """Return every combination of the shapes that `values` may have."""
+    """Split a tuple of values into cases: one for each combination of its components' possible shapes."""
     product: list[ShapeCase] = [(True, "", ())]
     for encoding, value in zip(encodings, values, strict=True):
         product = [

@@ -10,14 +10,14 @@ from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_
 from quorate.smt.type_encodings import int_bounds
 
 
-def plus(a: IntTerm, b: IntTerm) -> IntTerm:
-    """Return `a + b` without a zero operand, because z3's triggers do not match `i + 0` with `i`."""
+def int_add(a: IntTerm, b: IntTerm) -> IntTerm:
+    """Return `a + b`, omitting a zero operand because z3's triggers do not match `i + 0` with `i`."""
     if _is_zero(a) or _is_zero(b):
         return b if _is_zero(a) else a
     return a + b if isinstance(a, int) and isinstance(b, int) else to_term(a) + to_term(b)
 
 
-def minus(a: IntTerm, b: IntTerm) -> IntTerm:
+def int_sub(a: IntTerm, b: IntTerm) -> IntTerm:
     if _is_zero(b):
         return a
     return a - b if isinstance(a, int) and isinstance(b, int) else to_term(a) - to_term(b)
@@ -32,7 +32,7 @@ def normalize_index(seq: SymbolicSeq, index: IntTerm, kind: Type) -> IntTerm:
     is returned unchanged, which keeps the term simple for z3."""
     if _is_nonnegative(kind):
         return index
-    return ite(int_lt(index, 0), plus(index, seq.length), index)
+    return ite(int_lt(index, 0), int_add(index, seq.length), index)
 
 
 def sequence_of(items: list[Value]) -> SymbolicSeq:
@@ -49,17 +49,17 @@ def sequence_of(items: list[Value]) -> SymbolicSeq:
 
 def concatenate(a: SymbolicSeq, b: SymbolicSeq) -> SymbolicSeq:
     def at(i: Any) -> Value:
-        return ite(int_lt(i, a.length), a.at(i), b.at(minus(i, a.length)))
+        return ite(int_lt(i, a.length), a.at(i), b.at(int_sub(i, a.length)))
 
-    return SymbolicSeq(plus(a.length, b.length), at)
+    return SymbolicSeq(int_add(a.length, b.length), at)
 
 
 def append(seq: SymbolicSeq, item: Value) -> SymbolicSeq:
-    return SymbolicSeq(plus(seq.length, 1), lambda i: ite(equal_terms(i, seq.length), item, seq.at(i)))
+    return SymbolicSeq(int_add(seq.length, 1), lambda i: ite(equal_terms(i, seq.length), item, seq.at(i)))
 
 
 def remove_at(seq: SymbolicSeq, index: IntTerm) -> SymbolicSeq:
-    return SymbolicSeq(minus(seq.length, 1), lambda i: ite(int_lt(i, index), seq.at(i), seq.at(plus(i, 1))))
+    return SymbolicSeq(int_sub(seq.length, 1), lambda i: ite(int_lt(i, index), seq.at(i), seq.at(int_add(i, 1))))
 
 
 def replace_at(seq: SymbolicSeq, index: IntTerm, item: Value) -> SymbolicSeq:
@@ -69,8 +69,8 @@ def replace_at(seq: SymbolicSeq, index: IntTerm, item: Value) -> SymbolicSeq:
 def subsequence(seq: SymbolicSeq, start: IntTerm | None, stop: IntTerm | None) -> SymbolicSeq:
     """Return `seq[start:stop]` for bounds that are already clamped to the sequence."""
     first, last = 0 if start is None else start, seq.length if stop is None else stop
-    length = minus(last, first)
-    return SymbolicSeq(ite(int_lt(length, 0), 0, length), lambda i: seq.at(plus(i, first)))
+    length = int_sub(last, first)
+    return SymbolicSeq(ite(int_lt(length, 0), 0, length), lambda i: seq.at(int_add(i, first)))
 
 
 def clamp_bound(seq: SymbolicSeq, bound: IntTerm, kind: Type) -> IntTerm:

@@ -50,7 +50,7 @@ def find_small_violation(
     is_suspect: bool = False,
 ) -> tuple[ModelBuild, str] | None:
     """Return the smallest instance that violates one of the properties `names`, and that property's name. Return None
-    if there is none within `MAX_CPU_SECONDS`. `is_suspect` (the proof failed) extends the search to larger sizes."""
+    if none is found within `MAX_CPU_SECONDS`. Set `is_suspect` after a failed proof to try larger sizes."""
     wall_deadline, cpu_deadline = (
         min(time.perf_counter() + WALL_TIME_FACTOR * MAX_CPU_SECONDS, deadline or math.inf),
         time.process_time() + MAX_CPU_SECONDS,

@@ -144,7 +144,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             self.states[0][changed] = summary.final_value(kind, before[changed], iterated)
 
     def _known_key_prefix(self, keys: Sequence[ir.Expr]) -> tuple[Value, ...]:
-        """Evaluate the leading keys of a read that depend only on locals bound at the start of the iteration."""
+        """Evaluate the leading subscripts in `keys` that depend only on locals bound at the start of the iteration."""
         prefix: list[Value] = []
         for key in keys:
             if not is_local_expr(key) or any(

@@ -64,7 +64,7 @@ class SumAbstraction:
         return total
 
     def sum_of(self, variables: Sequence[Any], guard: BoolTerm, summand: IntTerm) -> Any | None:
-        """Return the sum of `summand` over the `variables` that satisfy `guard`, or None as in `count_nodes`."""
+        """Sum `summand` over the `variables` that satisfy `guard`; return None if an outer bound variable occurs."""
         return self._constant_for(variables, to_term(ite(guard, summand, 0)))
 
     def _constant_for(self, variables: Sequence[Any], summand: Summand) -> Any | None:

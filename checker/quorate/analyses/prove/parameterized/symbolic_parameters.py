@@ -48,7 +48,7 @@ ARITHMETIC_RLIMIT = 2_000_000
 _OPERATOR_BY_FUNCTION = {row.python: row for row in OPERATORS.values()}
 
 
-class OpenInt(IntType):
+class ParametricIntType(IntType):
     """An integer type with a bound that depends on a symbolic parameter. `lo` and `hi` are its widest bounds."""
 
     def __init__(self, declared: Int, lo: int, hi: int) -> None:
@@ -68,7 +68,7 @@ class OpenInt(IntType):
         return f"{lo}..{hi}"
 
 
-class OpenNode(NodeType):
+class ParametricNodeType(NodeType):
     """A node type whose `size` is an expression over symbolic parameters."""
 
     def __init__(self, declared: Node) -> None:
@@ -173,7 +173,7 @@ class SymbolicParameters(Resolver):
     def _build_type(self, declaration: Declaration) -> Type:
         match declaration:
             case Node() if self.is_symbolic(declaration.n):
-                node_type = OpenNode(declaration)
+                node_type = ParametricNodeType(declaration)
                 self.assumptions.append(not_(int_lt(self.node_count(node_type), 1)))
                 return node_type
             case Map():
@@ -208,7 +208,7 @@ class SymbolicParameters(Resolver):
         low, high = map(self.term, bounds)
         self.assumptions += [not_(int_lt(high, low)), not_(int_lt(low, WIDE_INT.lo)), not_(int_lt(WIDE_INT.hi, high))]
         (lo, _), (_, hi) = map(self.constant_bounds, bounds)
-        return OpenInt(declaration, max(lo, WIDE_INT.lo), min(hi, WIDE_INT.hi))
+        return ParametricIntType(declaration, max(lo, WIDE_INT.lo), min(hi, WIDE_INT.hi))
 
     def is_subrange(self, target: IntType, source: Type) -> bool:
         """Return True if every integer of `source` is in `target`, for all values of the parameters."""
@@ -237,12 +237,12 @@ def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, Symbo
     if diagnostics:
         raise LoadError(f"cannot encode {type(model).__name__} for a parameterized proof", diagnostics=diagnostics)
     clone = copy.copy(model)
-    clone._resolve(params)
+    clone._resolve_declarations(params)
     return clone, params
 
 
 def parameterize_build(build: ModelBuild, names: tuple[str, ...]) -> tuple[ModelBuild, SymbolicParameters]:
-    """Return a build of the result of `parameterize_model`, which may raise."""
+    """Return a `ModelBuild` with the parameters `names` symbolic. Raises the same errors as `parameterize_model`."""
     model, params = parameterize_model(build.model, names)
     return ModelBuild(model, build.cache_dir), params
 

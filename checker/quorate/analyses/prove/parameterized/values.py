@@ -72,7 +72,7 @@ def fresh_var(name: str, sort: Any) -> Any:
 
 
 def canonical_vars(variables: Sequence[Any]) -> list[Any]:
-    """Return variables of the same sorts that are named by position."""
+    """Return variables with the same sorts as the given ones, but with names that depend only on their position."""
     return [z3.Const(f"{VARIABLE_PREFIX}{i}", var.sort()) for i, var in enumerate(variables)]
 
 

@@ -37,7 +37,7 @@ MAX_STATIC_OFFSET = 1 << 20
 """The exclusive upper bound on a constant offset that is folded into a load or store."""
 
 
-def stride(kind: str) -> int:
+def element_size(kind: str) -> int:
     """Return the size in bytes of an array element. Pointers take 8 bytes in memory, as on native targets."""
     return 8 if kind == POINTER else max(1, TYPE_BITS[kind] // 8)
 
@@ -60,7 +60,7 @@ class FunctionTranslator:
         self.depth: dict[str, int] = {}
         self.uses = self._count_uses()
         # An explicit stack of pending work, because blocks can nest deeper than Python's recursion limit.
-        self.todo: list[Callable[[], None]] = [partial(self._emit_subtree, 0)]
+        self.todo: list[Callable[[], None]] = [partial(self._emit_dominator_subtree, 0)]
         while self.todo:
             self.todo.pop()()
         self.emit(WasmOp.UNREACHABLE)  # every path has already returned
@@ -92,7 +92,7 @@ class FunctionTranslator:
         return {name: self.new_local(kind) for name, kind in candidates.items()}
 
     def _count_uses(self) -> Counter[str]:
-        """Count the uses of each result. A use outside the defining block counts twice, which prevents deferral."""
+        """Count the uses of each result. A use in another block counts twice, so that the result is kept in a local."""
         uses: Counter[str] = Counter()
         for block in self.flow.blocks:
             used = [operand.name for inst in block.instructions for operand in inst.operands]
@@ -104,7 +104,7 @@ class FunctionTranslator:
 
     # -- control flow
 
-    def _emit_subtree(self, number: int) -> None:
+    def _emit_dominator_subtree(self, number: int) -> None:
         """Emit a basic block and all blocks that it dominates."""
         if number in self.flow.loop_headers:
             self._open_scope(WasmOp.LOOP, number)
@@ -127,7 +127,7 @@ class FunctionTranslator:
 
     def _emit_merge(self, merge: int) -> None:
         self._close_scope()
-        self._emit_subtree(merge)
+        self._emit_dominator_subtree(merge)
 
     def _needs_branch(self, source: int, target: str) -> bool:
         """Return True if `target` is a loop header or merge block, and so cannot be emitted inline after `source`."""
@@ -142,7 +142,7 @@ class FunctionTranslator:
         if self._needs_branch(source, target):
             self._emit_branch(WasmOp.BR, target)
         else:
-            self.todo.append(partial(self._emit_subtree, self.flow.block_index[target]))
+            self.todo.append(partial(self._emit_dominator_subtree, self.flow.block_index[target]))
 
     def _emit_terminator(self, number: int, block: ParsedBlock) -> None:
         if block.value is not None:
@@ -204,7 +204,7 @@ class FunctionTranslator:
         self.emit(opcode, uleb128(align), uleb128(offset))
 
     def _emit_checked_multiply(self, inst: Instruction) -> None:
-        """Emit a product and its overflow flag, which is set unless dividing by one factor yields the other."""
+        """Emit `a * b` and its overflow flag. Overflow is detected by dividing the product by one factor."""
         left, right = inst.operands
         product, overflow = self.new_local(I64), self.new_local(I1)
         self.local_index[inst.result] = product
@@ -253,7 +253,7 @@ class FunctionTranslator:
         """Push the base of an address, and return the constant offset to fold into the load or store."""
         inst = self.deferred.get(address.name)
         if inst is not None and inst.operation == "at" and inst.operands[1].name.isdigit():
-            offset = int(inst.operands[1].name) * stride(inst.detail)
+            offset = int(inst.operands[1].name) * element_size(inst.detail)
             if offset < MAX_STATIC_OFFSET:
                 return self._push_address(inst.operands[0]) + offset
         self.push(address)
@@ -276,7 +276,7 @@ class FunctionTranslator:
             self.emit(WasmOp.SELECT)
         elif operation == "at":
             self.emit(WasmOp.WRAP)
-            self.emit(CONST[0], sleb128(stride(inst.detail).bit_length() - 1))
+            self.emit(CONST[0], sleb128(element_size(inst.detail).bit_length() - 1))
             self.emit(ARITHMETIC["shl"][0])
             self.emit(ARITHMETIC["add"][0])
         elif operation in ("zext", "ptrtoint"):

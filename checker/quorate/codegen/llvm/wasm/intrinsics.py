@@ -41,7 +41,7 @@ def _copy_and_compare(source: int, compared: int, target: int, count: int) -> It
 
 
 def _store_if_zero(address: int, value: int) -> Iterator[bytes]:
-    """Store unconditionally and report success: with a single thread, the slot is still zero."""
+    """Implement compare-and-swap from zero as a plain store that succeeds, since no other thread can intervene."""
     yield _op(WasmOp.LOCAL_GET, address) + _op(WasmOp.LOCAL_GET, value) + _op(*STORE[32], 0) + _i32_const(1)
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 
 from quorate.codegen.llvm.module import VOID
 from quorate.codegen.llvm.wasm.binary import encode_section, encode_vector, length_prefixed, uleb128, value_type
-from quorate.codegen.llvm.wasm.function_translator import FunctionTranslator, stride
+from quorate.codegen.llvm.wasm.function_translator import FunctionTranslator, element_size
 from quorate.codegen.llvm.wasm.llvm_parser import ParsedFunction, ParsedModule, parse_module
 
 OPTIMIZES = False
@@ -76,7 +76,7 @@ def _allocate_arrays(module: ParsedModule) -> tuple[dict[str, dict[str, int]], i
         offsets[function.name] = visible = dict(shared)
         for name, slot in function.stack.items():
             visible[name] = size
-            size += -(-slot.length * stride(slot.type) // 8) * 8
+            size += -(-slot.length * element_size(slot.type) // 8) * 8
     return offsets, size
 
 

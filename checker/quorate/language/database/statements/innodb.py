@@ -13,7 +13,7 @@ from quorate.language.database.statements import innodb_templates
 from quorate.language.database.statements.inserts import INSERT_ROW
 from quorate.language.database.statements.row_locks import CHECK_UNCHANGED
 from quorate.language.database.statements.writer import StatementWriter
-from quorate.language.transform.text_templates import Part, fill_lines, parse_expr
+from quorate.language.transform.text_templates import Part, fill_placeholder_lines, parse_expr
 
 
 class InnodbWriter(StatementWriter):
@@ -54,7 +54,7 @@ class InnodbWriter(StatementWriter):
         wait = self.wait_for_row(writes=writes)
         on_locked = {"nowait": "LOCKED", "skip": "pass"}.get(query.lock or "", wait)
         if not locks_gaps and query.op == "update" and self.lookup is None:
-            on_locked = fill_lines(innodb_templates.SEMI_CONSISTENT_READ, BUSY=wait)
+            on_locked = fill_placeholder_lines(innodb_templates.SEMI_CONSISTENT_READ, BUSY=wait)
         lock = "self._TABLE_lock[r_] = W" if writes else "self._TABLE_share[r_].add(W)"
         holder = innodb_templates.FIND_HOLDER
         if self.lookup is not None and self.lookup.index.has_key_locks:
@@ -65,7 +65,7 @@ class InnodbWriter(StatementWriter):
             and self.lookup.index.is_unique
             and (self.lookup.index.has_key_locks or query.op not in ("update", "delete"))
         )
-        source = fill_lines(
+        source = fill_placeholder_lines(
             innodb_templates.LOCKING_SCAN,
             HOLDER=holder.replace("WRITES", str(writes)),
             GAP="self._TABLE_gap_id[W].add(r_)" if locks_gaps and self.lookup is None else "",
@@ -112,7 +112,7 @@ class InnodbWriter(StatementWriter):
         query = self.query
         wait = self.wait_for_holder
         is_upsert = query.on_conflict == "update"
-        claim_id = fill_lines(
+        claim_id = fill_placeholder_lines(
             innodb_templates.CLAIM_ID.replace("WRITES", str(is_upsert)),
             WAIT=wait,
             WAIT_FOR_ROW=self.wait_for_row(writes=is_upsert),
@@ -123,7 +123,7 @@ class InnodbWriter(StatementWriter):
         undo = ""
         if query.on_conflict:
             undo, self.splitter.needs_undo = innodb_templates.UNDO_INSERT, True
-        write = fill_lines(
+        write = fill_placeholder_lines(
             innodb_templates.INSERT,
             FREE=claim_id,
             PUT=INSERT_ROW,
@@ -132,7 +132,7 @@ class InnodbWriter(StatementWriter):
             TOLD=f"title_(self, {', '.join(['r_', *self.write_title()])})",
             RESULT=self.insert_result(),
         )
-        source = fill_lines(
+        source = fill_placeholder_lines(
             innodb_templates.GIVEN_ID if query.key is not None else innodb_templates.FREE_ID, WRITE=write
         )
         key = {} if query.key is None else {"KEY": self.splitter.lower_locals(query.key)}
@@ -140,7 +140,7 @@ class InnodbWriter(StatementWriter):
 
     def upsert(self, row: str) -> str:
         key_wait = innodb_templates.WAIT_FOR_KEY.replace("IS_NEW", "new_.COLUMN != row_.COLUMN")
-        return fill_lines(
+        return fill_placeholder_lines(
             innodb_templates.UPSERT,
             WAIT_FOR_ROW=self.wait_for_row(writes=True).replace("row=r_", f"row={row}"),
             OLD_VALUES=self.per_index(key_wait),
@@ -156,9 +156,9 @@ class InnodbWriter(StatementWriter):
         """Instantiate a template for each index whose entry the statement changes."""
         is_delete = self.query.op == "delete"
         return "".join(
-            fill_lines(template.replace("IS_NEW", self.value_changes(index.column)), WAIT=self.wait_for_holder).replace(
-                "COLUMN", index.column
-            )
+            fill_placeholder_lines(
+                template.replace("IS_NEW", self.value_changes(index.column)), WAIT=self.wait_for_holder
+            ).replace("COLUMN", index.column)
             for index in self.indexes
             if (is_delete or index.column in self.query.values)
             and (index.has_key_locks or "key_holder" not in template)
@@ -172,7 +172,9 @@ class InnodbWriter(StatementWriter):
     def unique_template(self, columns: tuple[str, ...]) -> str:
         [column, *others] = columns
         key = "" if others else innodb_templates.LOCK_DUPLICATE.replace("COLUMN", column)
-        return fill_lines(fill_lines(innodb_templates.UNIQUE_CHECK, KEY=key), WAIT=self.wait_for_holder)
+        return fill_placeholder_lines(
+            fill_placeholder_lines(innodb_templates.UNIQUE_CHECK, KEY=key), WAIT=self.wait_for_holder
+        )
 
     def check_parents(self) -> str:
         """Return source that checks and locks the referenced rows, and waits for gap locks on the new values."""
@@ -180,7 +182,7 @@ class InnodbWriter(StatementWriter):
         version_check = self.check_unchanged().replace("TABLE", "PARENT").replace("r_", "p_")
         for column, parent in self.splitter.references.parents(self.table.name):
             if column in self.query.values:
-                source = fill_lines(
+                source = fill_placeholder_lines(
                     innodb_templates.LOCK_PARENT.replace("IS_NEW", self.value_changes(column)),
                     CHANGED=version_check,
                     WAIT=self.wait_for_holder,
@@ -189,7 +191,7 @@ class InnodbWriter(StatementWriter):
         return "\n".join([*checks, self.per_index(innodb_templates.WAIT_FOR_GAP)])
 
     def orphan_template(self) -> str:
-        return fill_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
+        return fill_placeholder_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
 
 
 class _AssignmentInliner(ast.NodeTransformer):

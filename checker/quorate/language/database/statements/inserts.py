@@ -6,7 +6,7 @@ import ast
 
 from quorate.language.database.foreign_keys import WAIT_FOR_SHARE
 from quorate.language.database.statements.row_locks import CHECK_UNCHANGED, LockingWriter
-from quorate.language.transform.text_templates import fill_lines
+from quorate.language.transform.text_templates import fill_placeholder_lines
 
 INSERT_ROW = """
 self._TABLE_lock[r_] = W
@@ -62,7 +62,7 @@ for r_ in self.TABLE_id:
             TAKEN
         WRITE
 """
-            text = fill_lines(text, WAIT=self.wait_source("r_"), TAKEN=self.on_conflict("r_"), WRITE=write)
+            text = fill_placeholder_lines(text, WAIT=self.wait_source("r_"), TAKEN=self.on_conflict("r_"), WRITE=write)
             return self.emit(
                 text, KEY=self.splitter.lower_locals(query.key), IN_SQL=self.emit_sql_hint(), **self.new_row()
             )
@@ -75,7 +75,7 @@ for r_ in self.TABLE_id:
         WRITE
         break
 """
-        return self.emit(fill_lines(text, WRITE=write), IN_SQL=self.emit_sql_hint(), **self.new_row())
+        return self.emit(fill_placeholder_lines(text, WRITE=write), IN_SQL=self.emit_sql_hint(), **self.new_row())
 
     def insert_result(self) -> str:
         """Return source that stores the new row, or a count of 1 with ON CONFLICT, if the method uses the result."""
@@ -94,7 +94,7 @@ for r_ in self.TABLE_id:
         if self.splitter.references.is_referenced(self.table.name) and self.sets_unique_column():
             shared = WAIT_FOR_SHARE.replace("LABEL", self.point.label).replace("r_]", "ROW]")
             strong = "self._TABLE_strong[ROW] = True"
-        return fill_lines(UPSERT, WAIT=self.wait_source(row), CLASH=check, SHARED=shared, STRONG=strong)
+        return fill_placeholder_lines(UPSERT, WAIT=self.wait_source(row), CLASH=check, SHARED=shared, STRONG=strong)
 
     def on_conflict(self, row: str) -> str:
         """Return source for a conflict with `row`: fail, do nothing or update, depending on `on_conflict`."""

@@ -11,7 +11,7 @@ import ast
 from quorate.language.database.foreign_keys import CHECK_ORPHANS, CHECK_PARENT, IF_SHARED, LOCK_PARENT, WAIT_FOR_SHARE
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements.templates import BaseStatementWriter
-from quorate.language.transform.text_templates import fill_lines
+from quorate.language.transform.text_templates import fill_placeholder_lines
 
 LOCK_LOOP = """
 for r_ in self.TABLE_id:
@@ -66,7 +66,9 @@ class LockingWriter(BaseStatementWriter):
             self.query.lock or "", self.wait_source("r_")
         )
         check = CHECK_UNCHANGED.replace("ROW", "r_") if self.splitter.isolation.first_updater_wins else "pass"
-        source = fill_lines(self.lock_loop(on_locked), CHANGED=check, BUSY=on_locked, EFFECT=self.row_effect())
+        source = fill_placeholder_lines(
+            self.lock_loop(on_locked), CHANGED=check, BUSY=on_locked, EFFECT=self.row_effect()
+        )
         orphans = self.check_orphans() if self.query.op == "delete" else ""
         return self.emit(f"found_ = False\n{source}\n{orphans}", **self.new_row() if self.query.op == "update" else {})
 
@@ -90,7 +92,11 @@ class LockingWriter(BaseStatementWriter):
         on_shared = (
             WAIT_FOR_SHARE.replace("LABEL", self.point.label) if on_locked == self.wait_source("r_") else on_locked
         )
-        branch = fill_lines(IF_SHARED.replace("STRONG", strong), BUSY_SHARED=on_shared) if strong != "False" else ""
+        branch = (
+            fill_placeholder_lines(IF_SHARED.replace("STRONG", strong), BUSY_SHARED=on_shared)
+            if strong != "False"
+            else ""
+        )
         lock = "                self._TABLE_lock[r_] = W\n"
         exclusive = f"{lock}                self._TABLE_strong[r_] = self._TABLE_strong[r_] or {strong}\n"
         lock_test = "        if self._TABLE_lock[r_] is not None and"
@@ -105,12 +111,14 @@ class LockingWriter(BaseStatementWriter):
         for column, parent in self.splitter.references.parents(self.table.name):
             if column in self.query.values:
                 version_check = CHECK_PARENT if self.splitter.isolation.first_updater_wins else "pass"
-                source = fill_lines(LOCK_PARENT, WAIT=self.wait_source("p_", "PARENT"), DELETED=version_check)
+                source = fill_placeholder_lines(
+                    LOCK_PARENT, WAIT=self.wait_source("p_", "PARENT"), DELETED=version_check
+                )
                 checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
         return "\n".join(checks)
 
     def orphan_template(self) -> str:
-        return fill_lines(CHECK_ORPHANS, WAIT=self.wait_source("c_", "CHILD"))
+        return fill_placeholder_lines(CHECK_ORPHANS, WAIT=self.wait_source("c_", "CHILD"))
 
     def check_orphans(self) -> str:
         """Return source that fails if a child row references a deleted row."""

@@ -11,7 +11,7 @@ from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.query_parser import TableQuery
 from quorate.language.database.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
 from quorate.language.database.sql import alternate_parts, sql_parts
-from quorate.language.transform.text_templates import Part, fill_lines
+from quorate.language.transform.text_templates import Part, fill_placeholder_lines
 
 UNIQUE_CHECK = """
 for s_ in self.TABLE_id:
@@ -167,5 +167,5 @@ return
             source = self.unique_template(columns)
             for placeholder, row in rows.items():
                 source = source.replace(placeholder, " and ".join(f"{row}.{name} == new_.{name}" for name in columns))
-            checks.append(fill_lines(source, WAIT=self.wait_source("s_"), TAKEN=on_duplicate))
+            checks.append(fill_placeholder_lines(source, WAIT=self.wait_source("s_"), TAKEN=on_duplicate))
         return "\n".join(checks)

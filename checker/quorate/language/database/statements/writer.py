@@ -10,7 +10,7 @@ from quorate.language.database.dialects.sqlite import ACQUIRE_WRITE_LOCK
 from quorate.language.database.program_points import IDLE, TransactionStep
 from quorate.language.database.split_transaction import sql_verb
 from quorate.language.database.statements.inserts import InsertWriter
-from quorate.language.transform.text_templates import fill_lines
+from quorate.language.transform.text_templates import fill_placeholder_lines
 
 SCAN_MATCHES = """
 for r_ in self.TABLE_id:
@@ -100,7 +100,7 @@ class StatementWriter(InsertWriter):
         else:
             effects = {"exists": f"{self.result} = True\nbreak", "rows": self.collect_row()}
             effect = effects.get(op, f"{self.result} += 1") if self.result else "pass"
-        return self.emit(f"found_ = False\n{fill_lines(SCAN_MATCHES, EFFECT=effect)}")
+        return self.emit(f"found_ = False\n{fill_placeholder_lines(SCAN_MATCHES, EFFECT=effect)}")
 
 
 def _id_condition(where: Any) -> ast.expr | None:

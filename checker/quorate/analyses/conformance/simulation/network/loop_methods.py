@@ -65,7 +65,7 @@ class NetworkLoop(DelayInjectingLoop):
         **_: Any,
     ) -> Server:
         if sock is not None:
-            self.reject("real sockets")
+            self.reject_unsupported("real sockets")
         hosts = [host] if isinstance(host, str | bytes) or not isinstance(host, Iterable) else host
         addresses = dict.fromkeys(self._addresses.resolve(name, port, family, is_passive=True) for name in hosts)
         sockets: list[Any] = []
@@ -117,7 +117,7 @@ class NetworkLoop(DelayInjectingLoop):
     async def sock_connect(self, sock: Any, address: Any) -> None:
         """Record the peer of `sock` for `create_connection`, as happy-eyeballs clients need. `sock` carries no data."""
         if sock.type != socket.SOCK_STREAM or sock.family not in (socket.AF_INET, socket.AF_INET6):
-            self.reject("real sockets")
+            self.reject_unsupported("real sockets")
         await self._connect(address)
         self._socket_peers[sock.fileno()] = address
 
@@ -137,7 +137,7 @@ class NetworkLoop(DelayInjectingLoop):
             sock.close()
             listener = self._require_listener(address)
         elif sock is not None or port is None:
-            self.reject("real sockets")
+            self.reject_unsupported("real sockets")
         else:
             address = self._addresses.resolve(host, port, family)
             listener = await self._connect(address)

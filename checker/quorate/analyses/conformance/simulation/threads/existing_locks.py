@@ -16,7 +16,13 @@ from typing import Any, ClassVar
 
 from quorate.analyses.conformance.simulation.reference_patching import PatchSite, PatchSiteFinder, unfrozen_gc
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
-from quorate.analyses.conformance.simulation.threads.pools import Pool, active_pools, pool_for, pool_state, reset_pool
+from quorate.analyses.conformance.simulation.threads.pools import (
+    Pool,
+    active_pools,
+    pool_of_thread,
+    pool_state,
+    reset_pool,
+)
 from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
 
 REAL_LOCK_POLL_INTERVAL = 1e-4
@@ -71,7 +77,7 @@ class ExistingLockPatcher:
 
     def on_thread_start(self, thread: Any) -> None:
         """Give the thread's pool a simulated work queue, and patch all existing locks on the first call."""
-        pool = pool_for(thread)
+        pool = pool_of_thread(thread)
         if pool is not None and isinstance(pool._work_queue, RealQueue):
             # The pool predates the test and has already passed its real queue to the thread.
             self.save_pool(pool)

@@ -17,7 +17,7 @@ from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequen
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.threads.existing_locks import ExistingLockPatcher
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
-from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_for
+from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_of_thread
 from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector
 from quorate.analyses.conformance.simulation.threads.scheduler import (
     TIME_LIMIT,
@@ -90,7 +90,7 @@ def _start_simulated_thread(
 
     if ExistingLockPatcher.current is not None:
         ExistingLockPatcher.current.on_thread_start(thread)
-    pool = pool_for(thread)
+    pool = pool_of_thread(thread)
     if pool is not None and pool not in scheduler.pools:
         scheduler.pools.append(pool)
     if not scheduler.started_count:

@@ -29,7 +29,7 @@ def wait_until(
     blocking: bool,
     timeout: float | None,
 ) -> bool:
-    """Wait in the `waiters` queue until `is_ready()` is true. Return False on a timeout or instead of blocking."""
+    """Wait in `waiters` until `is_ready()` is true. Return False on a timeout, or if not ready and not `blocking`."""
     if is_ready():
         return True
     if not blocking:
@@ -61,7 +61,7 @@ def _poll_in_real_time(is_ready: Callable[[], object], timeout: float | None) ->
     return True
 
 
-def wake_first(waiters: deque[SimThread]) -> None:
+def wake_first_waiter(waiters: deque[SimThread]) -> None:
     if waiters and ThreadScheduler.current is not None:
         ThreadScheduler.current.wake(waiters.popleft())
 
@@ -94,7 +94,7 @@ class Lock:
         if not self.holder:
             raise RuntimeError("release unlocked lock")
         self.holder = 0
-        wake_first(self._waiters)
+        wake_first_waiter(self._waiters)
 
     def locked(self) -> bool:
         return bool(self.holder)
@@ -120,7 +120,7 @@ class SimpleQueue:
 
     def put(self, item: Any, block: bool = True, timeout: float | None = None) -> None:
         self._items.append(item)
-        wake_first(self._waiters)
+        wake_first_waiter(self._waiters)
 
     def get(self, block: bool = True, timeout: float | None = None) -> Any:
         if not wait_until(self._items.__len__, self._waiters, self, blocking=block, timeout=timeout):

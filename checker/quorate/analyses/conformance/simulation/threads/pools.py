@@ -13,12 +13,12 @@ Pool: TypeAlias = Any
 POOL_STATE_ATTRS = ("_idle_semaphore", "_threads", "_work_queue")
 
 
-def pool_for(thread: Any) -> Pool | None:
+def pool_of_thread(thread: Any) -> Pool | None:
     return thread._args[0]() if getattr(thread, "_target", None) is pools._worker else None
 
 
 def active_pools() -> Iterator[Pool]:
-    return (pool for pool in map(pool_for, list(pools._threads_queues)) if pool is not None)
+    return (pool for pool in map(pool_of_thread, list(pools._threads_queues)) if pool is not None)
 
 
 def pool_state(pool: Pool) -> dict[str, Any]:

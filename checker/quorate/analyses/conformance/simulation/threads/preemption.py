@@ -22,7 +22,7 @@ SECONDS_PER_POINT = 1e-6
 
 
 class PreemptionInjector:
-    """An injector of preemptions at chosen points. A point counts only while another thread could run."""
+    """An injector of thread switches at chosen calls and loop back edges, counted only while another thread can run."""
 
     def __init__(self, scheduler: ThreadScheduler) -> None:
         choices = scheduler.choices
@@ -50,7 +50,7 @@ class PreemptionInjector:
 
 
 def _instrument_with_monitoring(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """Call `on_point` at every preemption point in user code. Return a function that stops this."""
+    """Use `sys.monitoring` to report each preemption point in user code. Return a function that stops reporting."""
     monitoring: Any = sys.monitoring  # type: ignore[attr-defined]
     events, tool_id = monitoring.events, next((tool for tool in (4, 3) if monitoring.get_tool(tool) is None), None)
     if tool_id is None:

@@ -79,7 +79,7 @@ class ThreadScheduler:
         self._tiebreakers = itertools.count()
 
     def caller(self) -> SimThread | None:
-        """Return the calling thread's record, or None if the thread is not part of this run."""
+        """Return the calling thread's record, or None if the thread is not simulated."""
         return self.threads.get(get_ident())
 
     @property
@@ -87,7 +87,7 @@ class ThreadScheduler:
         """True if another thread's wakeup time has been reached."""
         return bool(self._wakeups) and self._wakeups[0][0] <= self.clock.now
 
-    def reject(self, feature: str, hint: str = "use a test double instead") -> NoReturn:
+    def reject_unsupported(self, feature: str, hint: str = "use a test double instead") -> NoReturn:
         """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
         self.usage_error = self.usage_error or UsageError(f"code under @schedules cannot use {feature}", hint=hint)
         raise self.usage_error
@@ -159,7 +159,7 @@ class ThreadScheduler:
             self.hang_error = NeverEnds(f"{reason}: {describe_waits(self.threads.values())}")
 
     def _block_until_scheduled(self, caller: SimThread) -> None:
-        """Block on the thread's gate. The main thread also acts as a watchdog for the others."""
+        """Block until the thread is scheduled. While blocked, the main thread watches the others for hangs."""
         if caller is not self.main:
             caller.gate.acquire()
             return
@@ -167,7 +167,9 @@ class ThreadScheduler:
         try:
             while not caller.gate.acquire(timeout=WATCHDOG_INTERVAL):
                 if count == self.switches:
-                    self.reject(f"calls that block outside the simulation: {describe_waits(self.threads.values())}")
+                    self.reject_unsupported(
+                        f"calls that block outside the simulation: {describe_waits(self.threads.values())}"
+                    )
                 count = self.switches
         except BaseException:
             self._abandon_threads()

@@ -100,7 +100,7 @@ class InstanceSampler:
         return State(self.model.variables, tuple(map(self.random.draw, self.model.variables.values())))
 
     def sample_state(self) -> State:
-        """Return an earlier state with up to two variables randomized, to mix reachable and unreachable states."""
+        """Return a copy of an earlier state with up to two variables randomized, to sample unreachable states too."""
         values, kinds = list(self.random.choice(self.states)._values), list(self.model.variables.values())
         for _ in range(self.random.choice((0, 1, 1, 2))):
             index = self.random.randrange(0, len(kinds))
@@ -128,7 +128,7 @@ class InstanceSampler:
         return stutter
 
     def solve_step(self, index: int) -> tuple[State, Transition] | None:
-        """Find a successful step with z3 and the fixed-size encoding, for an action whose guard random states miss."""
+        """Find a successful step with z3 and the fixed-size encoding, for an action that no random state enables."""
         try:
             system = self._build.system(())
             before = symbolic_state(self.model, system, "sample")

@@ -71,7 +71,8 @@ class FiniteStructure(FormulaEvaluator):
                     self.add_collection(kind, native)
 
     def declare(self, kind: Type, value: Value, variables: Any = ()) -> ValueView:
-        """Register the functions of a symbolic value, and return a view through which `assign` can interpret them."""
+        """Register a symbolic value's uninterpreted functions, and return the view that `assign` uses to define
+        them."""
         view = ValueView(self.world, self.converter, kind, value, variables)
         for leaf in view.leaves():
             assert leaf.term is not None
@@ -137,8 +138,8 @@ class FiniteStructure(FormulaEvaluator):
             return meaning != "described" or sort == "Int"
         return name in self.tables
 
-    def enumerate_guesses(self) -> Iterator[None]:
-        """Yield once for each truth assignment to the abstracted conditions that the caller's evaluations read."""
+    def each_truth_assignment(self) -> Iterator[None]:
+        """Run the caller's loop body once per truth assignment to the Booleans that replace unencodable conditions."""
         pending = [dict[str, bool]()]
         for _ in range(MAX_GUESSES):
             fixed = pending.pop()

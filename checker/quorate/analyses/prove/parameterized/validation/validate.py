@@ -23,7 +23,7 @@ from quorate.analyses.prove.parameterized.validation.value_correspondence import
 from quorate.analyses.prove.parameterized.values import exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
-from quorate.compiler.lowering.bodies import packed_variables
+from quorate.compiler.lowering.bodies import stored_variable_types
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -69,7 +69,7 @@ def validate_encoding(
             not validator.is_complete()
             and (instance := instance_of_size(model, free, size, validator.random)) is not None
         ):
-            validator.check_missing(instance)
+            validator.check_uncovered(instance)
     return validator.counts
 
 
@@ -105,22 +105,22 @@ class EncodingValidator:
 
     def is_complete(self) -> bool:
         """Return True if every action and invariant has been compared at least once."""
-        return not self._missing_actions() and not self._missing_invariants()
+        return not self._uncovered_actions() and not self._uncovered_invariants()
 
-    def check_missing(self, model: Model) -> None:
+    def check_uncovered(self, model: Model) -> None:
         """Check the actions and invariants that have not been compared yet."""
         self.model, samples = model, InstanceSampler(model, self.random)
         self.structure.set_instance(model, self._types())
-        for i in self._missing_actions():
+        for i in self._uncovered_actions():
             sample = samples.sample_step(self.solver.system.actions[i], RETRY_ATTEMPTS) or samples.solve_step(i)
             if sample is not None:
                 self._check_step(i, *sample)
-        self._check_states(samples, self._missing_invariants())
+        self._check_states(samples, self._uncovered_invariants())
 
-    def _missing_actions(self) -> list[int]:
+    def _uncovered_actions(self) -> list[int]:
         return [i for i, action in enumerate(self.solver.system.actions) if not self.counts[_action_label(action)]]
 
-    def _missing_invariants(self) -> list[int]:
+    def _uncovered_invariants(self) -> list[int]:
         return [goal for goal in self._invariants if not self.counts[f"property {self.solver.properties[goal].name}"]]
 
     def _check_states(self, samples: InstanceSampler, invariants: Sequence[int]) -> None:
@@ -134,7 +134,7 @@ class EncodingValidator:
 
     def _types(self) -> Iterator[tuple[Type, Type]]:
         general, concrete = self.solver.model, self.model
-        yield from zip(self._kinds, (kind for _, kind in packed_variables(concrete)), strict=True)
+        yield from zip(self._kinds, (kind for _, kind in stored_variable_types(concrete)), strict=True)
         yield from zip(general.types.values(), concrete.types.values(), strict=True)
         for action, concrete_action in zip(general.actions, concrete.actions, strict=True):
             yield from zip(action.arguments.values(), concrete_action.arguments.values(), strict=True)
@@ -155,8 +155,8 @@ class EncodingValidator:
             self.structure.assign(view, native)
 
     @contextmanager
-    def _comparison(self, subject: str) -> Iterator[None]:
-        """Count the enclosed comparison under `subject`, or as undecided if it cannot be evaluated."""
+    def _count_comparison(self, subject: str) -> Iterator[None]:
+        """Count the `with` body as one comparison of `subject`, or as undecided if its formulas cannot be evaluated."""
         self.structure.work_limit = self.structure.work + WORK_PER_CHECK
         try:
             yield
@@ -166,27 +166,27 @@ class EncodingValidator:
             self.counts[subject] += 1
         self.structure.work_limit = float("inf")
 
-    def _fail(self, detail: str, state: State | None) -> NoReturn:
+    def _raise_mismatch(self, detail: str, state: State | None) -> NoReturn:
         message = f"the parameterized encoding disagrees with Python on {self.model}: {detail}, in the state {state!r}"
         raise InternalError(message, hint=BUG_REPORT_HINT)
 
     def _check_initial_step(self, start: Transition) -> None:
         index = next((index for index, init in enumerate(self._inits) if init.name == start.action), 0)
         self._load_state(None)
-        with self._comparison("initial states"):
+        with self._count_comparison("initial states"):
             if self._inits:
                 self._assign_arguments(self._inits[index], index, start)
             if (difference := self._compare_step(self.solver.initial_steps[index], None, start)) is not None:
-                self._fail(f"the initial condition {difference}", start.state)
+                self._raise_mismatch(f"the initial condition {difference}", start.state)
 
     def _check_step(self, index: int, state: State, step: Transition) -> None:
         assert step.state is not None
         action = self.solver.system.actions[index]
         self._load_state(state)
         self._assign_arguments(action, index, step)
-        with self._comparison(_action_label(action)):
+        with self._count_comparison(_action_label(action)):
             if (difference := self._compare_step(self.solver.transition(index), state, step)) is not None:
-                self._fail(f"the step {step.action}{dict(step.arguments)} {difference}", state)
+                self._raise_mismatch(f"the step {step.action}{dict(step.arguments)} {difference}", state)
             # Encoding a property after a step is costly, so the invariants are checked round-robin, one per step.
             invariant = next(self._next_invariant, None) if self.structure.work < self.budget else None
             for goal in self.goals:
@@ -199,13 +199,13 @@ class EncodingValidator:
         structure, failures = self.structure, self.solver.transition(index).failures
         self._load_state(state)
         self._assign_arguments(self.solver.system.actions[index], index, step)
-        with self._comparison("failures"):
+        with self._count_comparison("failures"):
             fails = self._cached(
                 ("failures", index),
                 lambda: structure.converter.convert(or_(*(exists(free_variables(when), when) for _, when in failures))),
             )
-            if not any(structure.evaluate(fails) for _ in structure.enumerate_guesses()):
-                self._fail(
+            if not any(structure.evaluate(fails) for _ in structure.each_truth_assignment()):
+                self._raise_mismatch(
                     f"the step {step.action}{dict(step.arguments)} fails in Python, but not in the encoding", state
                 )
 
@@ -218,11 +218,11 @@ class EncodingValidator:
             self.structure.assign(self._cache[name], step.arguments[choice.name])
 
     def _compare_step(self, encoded: ParameterizedStep, state: State | None, step: Transition) -> str | None:
-        """Describe how an encoded step differs from a native one, or return None if they match under some guess."""
+        """Describe how the encoded step differs from the native one, or return None if the encoding permits it."""
         structure, difference = self.structure, None
         enabled = self._cached((id(encoded), "enabled"), lambda: structure.converter.convert(encoded.enabled))
         expected = list(self._expected_scalars(encoded, state, step))
-        for _ in structure.enumerate_guesses():
+        for _ in structure.each_truth_assignment():
             differing = (name for name, term, env, value in expected if structure.evaluate(term, env) != value)
             if not structure.evaluate(enabled):
                 difference = "is disabled"
@@ -251,7 +251,7 @@ class EncodingValidator:
                 yield name, *scalar
 
     def _probes(self, kind: Type, others: list[Any]) -> list[Any]:
-        """Return the values at which to compare a set or bag, in addition to its own elements."""
+        """Return extra elements on which to compare the membership of a symbolic set or bag with the native one."""
         if kind.cardinality <= MAX_PROBES and kind.is_scalar:
             return list(kind.values())
         return [*(kind.check(value) for value in others if value in kind), *(self.random.draw(kind) for _ in range(4))]
@@ -279,23 +279,23 @@ class EncodingValidator:
             evaluator.evaluate(solver.system.properties[goal].condition)
             return [structure.converter.convert(condition) for _, condition in evaluator.faults]
 
-        with self._comparison(f"property {prop.name}"):
+        with self._count_comparison(f"property {prop.name}"):
             encoded = structure.evaluate(self._cached((goal, action), encode))
             # The formula is false if any element of a comprehension fails, even one that Python does not reach.
             if encoded != native and (
                 encoded or not any(map(structure.evaluate, self._cached((goal, action, 0), encode_faults)))
             ):
-                self._fail(f"{prop.name} is {native}, but its encoding is {encoded}", new)
+                self._raise_mismatch(f"{prop.name} is {native}, but its encoding is {encoded}", new)
 
     def _check_axioms(self, state: State) -> None:
         """Check the axioms whose symbols are all interpreted in the current sample."""
         structure = self.structure
         for symbols, axiom in self.world.all_axioms():
             if all(map(structure.is_interpreted, symbols)):
-                with self._comparison("axioms"):
+                with self._count_comparison("axioms"):
                     term = self._cached(("axiom", id(axiom)), lambda: structure.converter.convert(axiom))  # noqa: B023
                     if not self._holds_for_samples(term):
-                        self._fail(f"the axiom {axiom} is false", state)
+                        self._raise_mismatch(f"the axiom {axiom} is false", state)
 
     def _holds_for_samples(self, axiom: TermNode) -> bool:
         """Evaluate an axiom, instantiating a universal one with a few random values."""

@@ -36,7 +36,7 @@ CollectionCallback = Callable[[Type, Any], None]
 
 
 class ValueView:
-    """A symbolic value decomposed into scalar terms, with a variable per key and index. All samples share it."""
+    """A symbolic value split into scalar terms, with a variable for each key and index. It is reused across samples."""
 
     def __init__(
         self, world: ModelTheory, converter: TermConverter, kind: Type, value: Value, variables: Sequence[Any] = ()
