@@ -105,7 +105,7 @@ def buy(self, c):
     Entry(
         "Q707",
         "query inside an expression",
-        "Inside a comprehension or an `or`, it is unclear how often a query runs. Assign its result to a local first.",
+        "A query inside a comprehension or an `or` may run any number of times. Assign its result to a local first.",
         """\
 @transaction(c=Customer)
 def buy(self, c):

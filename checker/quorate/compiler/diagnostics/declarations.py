@@ -185,7 +185,7 @@ class Stack(Model):
     Entry(
         "Q016",
         "empty or oversized type",
-        "Put the lower bound first. A map or set has at most 4096 keys.",
+        "Write the lower bound before the upper bound. A map or set has at most 4096 keys.",
         """\
 class Counter(Model):
     n = Int(5, 2, init=2)
@@ -199,8 +199,8 @@ class Counter(Model):
     Entry(
         "Q017",
         "invalid probability or rate",
-        "Rates must be positive. Probabilities must be nonnegative and sum to 1. An omitted value gets the remainder. "
-        "Decimals are exact, so write `Fraction(1, 3)` for a third.",
+        "Rates must be positive. Probabilities must be nonnegative and sum to 1; values without a weight share the "
+        "remainder. Decimals are exact, so write `Fraction(1, 3)` for a third.",
         """\
 class Coin(Model):
     heads = Bool(init=False)

@@ -8,7 +8,7 @@ METHOD_ERRORS = (
     Entry(
         "Q601",
         "action argument without a type",
-        "Declare its type in the decorator.",
+        "Declare the argument's type in the decorator.",
         """\
 @action(i=Server)
 def vote(self, i, j):
@@ -19,7 +19,7 @@ def vote(self, i, j):
     Entry(
         "Q602",
         "declared argument missing from the method",
-        "Add the parameter, or remove it from the decorator.",
+        "Add the argument to the method, or remove it from the decorator.",
         """\
 @action(i=Server, j=Server)
 #                 ^^^^^^^^

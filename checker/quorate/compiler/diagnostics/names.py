@@ -125,7 +125,7 @@ def total(m):
     Entry(
         "Q111",
         "iteration over a Python set",
-        "The order is unspecified. Iterate over a type or a Set variable, and filter with `if`.",
+        "A Python set has no defined order. Iterate over a type or a Set variable, and filter with `if`.",
         """\
 @action(i=Server, j=Server)
 def note(self, i, j):
@@ -163,7 +163,7 @@ def lead(self, i):
     Entry(
         "Q202",
         "possibly unassigned local",
-        "Assign it on every path.",
+        "Assign the local on every path.",
         """\
 @action(i=Server)
 def advance(self, i):

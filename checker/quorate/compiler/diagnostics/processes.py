@@ -42,7 +42,7 @@ def work(self, i):
     Entry(
         "Q612",
         "loop or process without a leading `yield`",
-        "Begin it with a `yield`. Otherwise the end of one iteration and the start of the next form one atomic step.",
+        "Begin the body with a `yield`. Otherwise one atomic step would span two iterations.",
         """\
 @process(i=Worker)
 def work(self, i):

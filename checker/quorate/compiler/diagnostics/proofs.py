@@ -8,8 +8,8 @@ PROOF_ERRORS = (
     Entry(
         "Q801",
         "cannot be encoded for every parameter value",
-        "A loop cannot exit early, and its iterations must be independent. Type bounds must always be defined. "
-        "Give the parameter a fixed value, or restrict its range: `Param(3, minimum=1)`.",
+        "A loop cannot exit early, and its iterations must be independent. Type bounds must be defined for every "
+        "parameter value. Give the parameter a fixed value, or restrict its range: `Param(3, minimum=1)`.",
         """\
 class Cake(Model):
     people = Param(3, minimum=0)

@@ -138,7 +138,7 @@ def nothing(self):
     Entry(
         "Q312",
         "unbounded value",
-        "Build it with a comprehension, or bound it with a slice.",
+        "Build the value with a comprehension, or limit its length with a slice.",
         """\
 @action(i=Server)
 def note(self, i):
@@ -152,8 +152,7 @@ def note(self, i):
     Entry(
         "Q313",
         "list mixed with tuple",
-        "In Python, a list never equals a tuple, and the two cannot be concatenated. Wrap the list in `tuple(...)`. "
-        "A Seq variable works with either.",
+        "In Python, a list never equals a tuple, and the two cannot be concatenated. Wrap the list in `tuple(...)`.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -219,7 +218,7 @@ def guess(self):
     Entry(
         "Q403",
         "bare generator",
-        "Pass it to `any`, `all`, `sum`, `min`, `max`, `set` or `list`.",
+        "Pass the generator to `any`, `all`, `sum`, `min`, `max`, `set` or `list`.",
         """\
 @action(i=Server)
 def elect(self, i):
@@ -292,7 +291,7 @@ def vote(self, i, j):
     Entry(
         "Q504",
         "write in read-only code",
-        "Properties, and helpers called inside an expression, cannot change the state.",
+        "A property cannot change the state. Nor can a helper called inside an expression.",
         """\
 @invariant
 def reset(m):

@@ -18,7 +18,7 @@ WARNINGS = (
     Entry(
         "Q901",
         "variable never written",
-        "Add the missing action, or use a `Param`.",
+        "Add an action that writes the variable, or make it a `Param`.",
         """\
 top = Int(0, 2, init=2)
 #     ^^^^^^^^^^^^^^^^^
@@ -32,7 +32,7 @@ def bounded(self):
     Entry(
         "Q902",
         "variable never read",
-        "It only enlarges the state space. Remove it, or use it in a property.",
+        "The variable only enlarges the state space. Remove it, or use it in a property.",
         """\
 last = Int(0, 2, init=0)
 #      ^^^^^^^^^^^^^^^^^
@@ -72,7 +72,7 @@ def back(self):
     Entry(
         "Q905",
         "unused type",
-        "Add `init=` to make it a state variable, or remove it.",
+        "Remove the type, or add `init=` to make it a state variable.",
         """\
 seen = Set(Bool())
 #      ^^^^^^^^^^^
