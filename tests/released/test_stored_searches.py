@@ -73,3 +73,11 @@ def test_only_semantic_model_edits_invalidate_a_stored_search(stored, edit, tmp_
         mismatch = Format1Reader(stored, metadata, current, system).describe_mismatch()
     assert (mismatch is None) == (edited is None)
     assert edited is None or f": {edited}" in mismatch
+
+
+def test_format_2_fingerprint_of_a_property_template_is_unchanged():
+    """Renaming the templates' decorator once changed this digest, which the release 86bd0b6 stored."""
+    model = find_model("lock-server")()
+    chosen = [prop for prop in model.model_properties() if prop.name == "mutual_exclusion"]
+    key = compute_resume_key(model, compile_model(model, chosen), chosen, OPTIONS, Format2Fingerprints)
+    assert key["properties"] == [["mutual_exclusion", "invariant 11d3f6ce59e9347dbccf512327b118f2"]]

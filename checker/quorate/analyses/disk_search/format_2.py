@@ -8,9 +8,14 @@ from types import FunctionType
 from typing import Any
 
 from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
+from quorate.compiler.source import SourceFunction
 from quorate.language.actions import Action
 from quorate.language.model import user_classes
+from quorate.language.property_templates import property_template, step_property_template
 from quorate.language.types import Type
+
+_FORMER_NAMES = ((property_template, "promise"), (step_property_template, "promise_of_steps"))
+"""The decorators of the shipped property templates, with the names that their format-2 fingerprints contain."""
 
 
 class Format2Fingerprints(Fingerprinter):
@@ -21,6 +26,10 @@ class Format2Fingerprints(Fingerprinter):
 
     def _classes(self) -> Iterable[type]:
         return user_classes(type(self.model))
+
+    def _resolve_names(self, source: SourceFunction) -> Iterator[tuple[str, Any]]:
+        for name, value in super()._resolve_names(source):
+            yield next((former for decorator, former in _FORMER_NAMES if value is decorator), name), value
 
     def _default_values(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
         return iter(())
