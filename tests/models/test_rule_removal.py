@@ -38,8 +38,8 @@ RAFT_EDITS = [
     Edit(
         "prevLogTerm is compared at prevLogIndex",
         REPLICATION,
-        "log[m.prev_index - 1].term !=",
-        "log[m.prev_index - 2].term !=",
+        "log[m.prev_index - 1].term ==",
+        "log[m.prev_index - 2].term ==",
         "consistency_check_exact",
     ),
     Edit("one vote per term", ELECTIONS, " and self.voted_for[j] in (None, i)", "", "one_vote_per_term"),
@@ -164,13 +164,19 @@ RAFT_EDITS = [
         "leader_completeness",
     ),
     Edit("the consistency check", REPLICATION, "success = self.consistent(m)", "success = True", "leader_completeness"),
-    Edit("the prevLogIndex check", REPLICATION, "self.has_prev_index(m) and ", "", "leader_completeness"),
-    Edit("the prevLogTerm check", REPLICATION, " and not self.prev_term_differs(m)", "", "log_matching"),
     Edit(
-        "prevLogTerm rejects a lower term", REPLICATION, ".term != m.prev_term", ".term > m.prev_term", "log_matching"
+        "the prevLogIndex check",
+        REPLICATION,
+        "m.prev_index <= len(log) and ",
+        "m.prev_index > len(log) or ",
+        "leader_completeness",
+    ),
+    Edit("the prevLogTerm check", REPLICATION, " and log[m.prev_index - 1].term == m.prev_term", "", "log_matching"),
+    Edit(
+        "prevLogTerm rejects a lower term", REPLICATION, ".term == m.prev_term", ".term <= m.prev_term", "log_matching"
     ),
     Edit(
-        "prevLogTerm rejects a higher term", REPLICATION, ".term != m.prev_term", ".term < m.prev_term", "log_matching"
+        "prevLogTerm rejects a higher term", REPLICATION, ".term == m.prev_term", ".term >= m.prev_term", "log_matching"
     ),
     Edit("truncate only on conflict", REPLICATION, "if not self.has_already(m):", "if True:", "acknowledged_durable"),
     Edit(

@@ -223,9 +223,9 @@ class SkipsPrevIndexCheck(Raft):
         hidden_at={"max_log": 2, "max_term": 1, "crashes": 0, "in_flight": 0},
     )
 
-    def has_prev_index(self, m):
-        """Accept any prevLogIndex (violates figure 2, AppendEntries, 2)."""
-        return True
+    def consistent(self, m):
+        """Accept a prevLogIndex beyond the end of the log (violates figure 2, AppendEntries, 2)."""
+        return m.prev_index > len(self.log[m.dst]) or super().consistent(m)
 
 
 class SkipsPrevTermCheck(Raft):
@@ -241,9 +241,9 @@ class SkipsPrevTermCheck(Raft):
         hidden_at={"max_log": 2, "max_term": 2, "crashes": 0, "in_flight": 0},
     )
 
-    def prev_term_differs(self, m):
+    def consistent(self, m):
         """Accept any term at prevLogIndex (violates figure 2, AppendEntries, 2)."""
-        return False
+        return m.prev_index <= len(self.log[m.dst])
 
 
 class CommitsPastNewEntries(Raft):
@@ -260,6 +260,16 @@ class CommitsPastNewEntries(Raft):
         hidden_at={"max_log": 1, "max_term": 1, "crashes": 0, "in_flight": 0},
     )
 
-    def commit_to_send(self, i, n):
-        """Return leaderCommit unchanged (violates figure 2, AppendEntries, 5)."""
-        return self.commit_index[i]
+    def transmit(self, m):
+        """Send leaderCommit without limiting it to the last new entry (violates figure 2, AppendEntries, 5)."""
+        super().transmit(
+            self.AppendEntries(
+                src=m.src,
+                dst=m.dst,
+                term=m.term,
+                prev_index=m.prev_index,
+                prev_term=m.prev_term,
+                entries=m.entries,
+                commit=self.commit_index[m.src],
+            )
+        )

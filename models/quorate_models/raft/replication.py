@@ -66,13 +66,9 @@ class Replication(Elections):
                 prev_index=prev,
                 prev_term=self.log[i][prev - 1].term if prev > 0 else 0,
                 entries=self.log[i][prev:n],
-                commit=self.commit_to_send(i, n),
+                commit=min(self.commit_index[i], n),
             )
         )
-
-    def commit_to_send(self, i, n):
-        """Return the commit index for a call that ends at index n: min(leaderCommit, last new entry) (figure 2)."""
-        return min(self.commit_index[i], n)
 
     @action(i=Elections.Server)
     def advance_commit_index(self, i):
@@ -130,16 +126,8 @@ class Replication(Elections):
 
     def consistent(self, m):
         """Return whether the receiver's log has an entry at prevLogIndex with prevLogTerm (consistency check, 5.3)."""
-        return self.has_prev_index(m) and not self.prev_term_differs(m)
-
-    def has_prev_index(self, m):
-        """Return whether the receiver's log reaches prevLogIndex (figure 2, AppendEntries, 2)."""
-        return m.prev_index <= len(self.log[m.dst])
-
-    def prev_term_differs(self, m):
-        """Return whether the receiver has an entry at prevLogIndex whose term is not prevLogTerm (figure 2)."""
         log = self.log[m.dst]
-        return 0 < m.prev_index <= len(log) and log[m.prev_index - 1].term != m.prev_term
+        return m.prev_index == 0 or (m.prev_index <= len(log) and log[m.prev_index - 1].term == m.prev_term)
 
     def take_in(self, m):
         """Delete conflicting entries and append the missing ones, if any (5.3; figure 2, AppendEntries, 3 and 4)."""
