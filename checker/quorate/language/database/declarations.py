@@ -30,6 +30,14 @@ class _DatabaseDeclaration:
         owner._has_database = True  # type: ignore[attr-defined]
 
 
+def _require_bool(option: str, value: object) -> bool:
+    """Return the value of a database option. Raises DeclarationError for a `Param` or any other non-Boolean."""
+    if not isinstance(value, bool):
+        hint = f"write {option}=True, and declare the database again in a subclass to check {option}=False"
+        raise DeclarationError("Q701", f"{option}= must be True or False", hint)
+    return value
+
+
 class Database(_DatabaseDeclaration):
     """A database system. `levels` maps the names of its isolation levels or transaction modes to their rules."""
 
@@ -43,6 +51,10 @@ class Database(_DatabaseDeclaration):
     isolation: str
     lost_commits: int | Expression = 0
     advisory: Declaration | None = None
+    foreign_keys: bool = True
+    """Whether the database enforces foreign keys."""
+    deferred: bool = False
+    """Whether foreign keys are checked at COMMIT (DEFERRABLE INITIALLY DEFERRED) instead of after each statement."""
 
     def level(self, isolation: str) -> str:
         """Return `isolation` if this system supports that level, and raise DeclarationError otherwise."""
@@ -61,18 +73,25 @@ class Postgres(Database):
 
     `with self.db.atomic():` opens a transaction, or a savepoint inside one. `lost_commits` is the number of times the
     connection may break during a COMMIT: the client gets an OperationalError and cannot tell whether it committed.
-    `advisory` is the key type of advisory locks, such as `Int(1, 2)` or a table.
+    `advisory` is the key type of advisory locks, such as `Int(1, 2)` or a table. `deferred=True` checks foreign keys at
+    COMMIT, as in the tables that Django creates.
     """
 
     levels = postgres.LEVELS
     begins, shell = "begin isolation level LEVEL", "psql"
 
     def __init__(
-        self, isolation: str = "read committed", *, lost_commits: int | Expression = 0, advisory: Any = None
+        self,
+        isolation: str = "read committed",
+        *,
+        lost_commits: int | Expression = 0,
+        advisory: Any = None,
+        deferred: bool = False,
     ) -> None:
         """Declare the database. Raises DeclarationError for an unknown isolation level."""
         self.isolation, self.lost_commits = self.level(isolation), lost_commits
         self.advisory = None if advisory is None else as_declaration(advisory)
+        self.deferred = _require_bool("deferred", deferred)
 
     def advisory_lock(self, key: Any) -> None:
         """Wait for the advisory lock `key`, and hold it until the transaction ends (`pg_advisory_xact_lock`)."""
@@ -81,20 +100,34 @@ class Postgres(Database):
         """Acquire the advisory lock `key` without waiting. Return False if another client holds it."""
         return True
 
+    def session_lock(self, key: Any) -> None:
+        """Wait for the advisory lock `key`, and hold it until `session_unlock`, even after a rollback."""
+
+    def try_session_lock(self, key: Any) -> bool:
+        """Acquire the session-level advisory lock `key` without waiting. Return False if another client holds it."""
+        return True
+
+    def session_unlock(self, key: Any) -> bool:
+        """Release the session-level advisory lock `key` (`pg_advisory_unlock`). Return whether it was held."""
+        return True
+
 
 class SQLite(Database):
     """An SQLite database in WAL mode, which allows one writer at a time.
 
     `isolation` is "deferred" (a transaction locks the database at its first write) or "immediate" (it locks the
-    database from the start). Row locks have no effect, as in Django.
+    database from the start). Row locks have no effect, as in Django. `foreign_keys=False` is a connection without
+    `PRAGMA foreign_keys = ON`, and `deferred=True` checks foreign keys at COMMIT, as in the tables that Django creates.
     """
 
     levels = sqlite.LEVELS
     begins, shell = "begin LEVEL", "sqlite3"
 
-    def __init__(self, isolation: str = "deferred") -> None:
+    def __init__(self, isolation: str = "deferred", *, foreign_keys: bool = True, deferred: bool = False) -> None:
         """Declare the database. Raises DeclarationError unless `isolation` is "deferred" or "immediate"."""
         self.isolation = self.level(isolation)
+        self.foreign_keys = _require_bool("foreign_keys", foreign_keys)
+        self.deferred = _require_bool("deferred", deferred)
 
 
 class MySQL(Database):

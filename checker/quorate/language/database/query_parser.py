@@ -17,9 +17,10 @@ from quorate.language.transform.text_templates import parse_expr
 
 LOOKUPS = {"": "==", "exact": "==", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "ne": "!=", "in": "in"}
 """The Python operator for each Django field lookup, as in `stock__gt=0`."""
-QUERYSET_METHODS = ("filter", "exclude", "all", "select_for_update")
+QUERYSET_METHODS = ("filter", "exclude", "all", "select_for_update", "select_for_share")
 READ_METHODS = ("first", "get", "count", "exists")
 WRITE_METHODS = ("update", "delete", "create")
+ADVISORY_METHODS = ("advisory_lock", "try_advisory_lock", "session_lock", "try_session_lock", "session_unlock")
 ID_COLUMNS = ("id", "pk")
 ADVISORY_TABLE = "advisory_locks"
 """The name of the hidden table whose row locks model advisory locks."""
@@ -51,7 +52,8 @@ class TableQuery:
 
     `lock` is the behavior on a row that another client has locked, "share" for a shared lock, or None if no lock is
     requested. `values` holds the new column values, and `key` the id of an inserted row. `row` names the local on which
-    a row method such as `save()` was called, if any.
+    a row method such as `save()` was called, if any. `strength` is the row lock mode: FOR UPDATE, FOR NO KEY UPDATE or
+    FOR SHARE. `session` marks a statement that acquires or releases a session-level advisory lock.
     """
 
     table: str
@@ -62,6 +64,8 @@ class TableQuery:
     key: ast.expr | None = None
     on_conflict: Literal["", "nothing", "update"] = ""
     row: str = ""
+    strength: Literal["update", "no_key", "share"] = "update"
+    session: Literal["", "lock", "unlock"] = ""
 
     @property
     def is_read_only(self) -> bool:
@@ -132,7 +136,7 @@ class QueryParser:
                     hint = "end it with .first(), .get(...), .count(), .exists(), .update(...) or .delete()"
                     raise self.error("Q704", "this query set is never evaluated", calls[-1][1], hint)
                 return query
-            case ast.Attribute(ast.Name()) if calls and calls[0][0] in ("advisory_lock", "try_advisory_lock"):
+            case ast.Attribute(ast.Name()) if calls and calls[0][0] in ADVISORY_METHODS:
                 return self._parse_advisory_lock(*calls[0])
             case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row" and calls:
                 return self._parse_row_method(name, *calls[0])
@@ -155,7 +159,10 @@ class QueryParser:
             case "get":
                 return replace(query, op=name, where=self._extend_where(query, kwargs, call) if kwargs else query.where)
             case "select_for_update":
-                return replace(query, lock=self._parse_lock_mode(kwargs))
+                no_key = getattr(kwargs.get("no_key"), "value", False) is True
+                return replace(query, lock=self._parse_lock_mode(kwargs), strength="no_key" if no_key else "update")
+            case "select_for_share":
+                return replace(query, lock=self._parse_lock_mode(kwargs), strength="share")
             case "update":
                 return replace(query, op=name, values=self._parse_values(table, kwargs, call))
             case "create":
@@ -196,7 +203,10 @@ class QueryParser:
             raise self.error("Q704", "an advisory lock takes exactly one key", call, f"write self.db.{name}(1)")
         key = self.lower_operand(self.tables[ADVISORY_TABLE], "id", call.args[0])
         where = parse_expr("(r_) == KEY", call, {"KEY": key})
-        return TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
+        query = TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
+        if name == "session_unlock":
+            return replace(query, session="unlock")
+        return replace(query, session="lock") if "session" in name else query
 
     def _parse_row_method(self, row: str, name: str, call: ast.Call) -> TableQuery | None:
         """Translate a method call on a previously fetched row to a query by its id."""
