@@ -1,89 +1,31 @@
-"""Fixtures that start real database servers in a temporary folder, listening on Unix sockets."""
-
-import os
-import pwd
-import shutil
-import subprocess
-import tempfile
-import threading
-from pathlib import Path
+"""Fixtures that provide private database servers."""
 
 import pytest
-
-
-def _program(name):
-    """Find an executable on PATH or in Debian's PostgreSQL folders, or return None."""
-    places = sorted(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda place: int(place.parent.name))
-    return shutil.which(name) or next(
-        (str(place / name) for place in reversed(places) if (place / name).exists()), None
-    )
-
-
-@pytest.fixture(scope="session")
-def orders(module):
-    """Load the helpers that compare transaction interleavings on a server and in the model."""
-    return module("client_orders")
+from server_processes import MissingServerError, mariadb_server, postgres_server, server_folder
 
 
 @pytest.fixture(scope="session")
 def local_folder():
-    """Yield a folder with a path short enough for a socket, and subprocess options that run a server as non-root."""
-    folder, options = Path(tempfile.mkdtemp(prefix="quorate-")), {"check": True, "capture_output": True}
-    if os.geteuid() == 0:
-        somebody = pwd.getpwnam("nobody")
-        os.chown(folder, somebody.pw_uid, somebody.pw_gid)
-        options |= {"user": somebody.pw_uid, "group": somebody.pw_gid, "extra_groups": []}
-    yield folder, options
-    shutil.rmtree(folder)
+    """Yield the servers' folder and their subprocess options."""
+    with server_folder() as folder_and_options:
+        yield folder_and_options
+
+
+def _serve(server):
+    try:
+        with server as address:
+            yield address
+    except MissingServerError as error:
+        pytest.skip(str(error))
 
 
 @pytest.fixture(scope="session")
 def postgres(local_folder):
-    """Start a private PostgreSQL server and yield its connection string."""
-    initdb, control = _program("initdb"), _program("pg_ctl")
-    if initdb is None or control is None:
-        pytest.skip("there is no PostgreSQL here (apt-get install postgresql)")
-    folder, options = local_folder
-    data, log = folder / "data", folder / "log"
-    settings = f"-c listen_addresses= -c unix_socket_directories={folder} -c fsync=off -c deadlock_timeout=5ms"
-    subprocess.run(
-        [initdb, "-D", data, "-U", "test", "-A", "trust", "--no-sync", "--locale=C", "-E", "UTF8"], **options
-    )
-    subprocess.run([control, "-D", data, "-l", log, "-w", "-o", settings, "start"], **options)
-    yield f"host={folder} user=test dbname=postgres"
-    subprocess.run([control, "-D", data, "-m", "immediate", "stop"], **options)
+    """Yield the connection string of a PostgreSQL server."""
+    yield from _serve(postgres_server(*local_folder))
 
 
 @pytest.fixture(scope="session")
 def mariadb(local_folder):
-    """Start a private MariaDB server without authentication and yield its socket path."""
-    server = shutil.which("mariadbd") or shutil.which("mariadbd", path="/usr/sbin")
-    if server is None:
-        pytest.skip("there is no MariaDB here (apt-get install mariadb-server-core)")
-    folder, options = local_folder
-    data, socket = folder / "mariadb", folder / "mariadb.sock"
-    settings = {
-        "datadir": data, "socket": socket, "skip-networking": 1, "skip-grant-tables": 1, "performance-schema": 0,
-        "innodb-stats-persistent": 0, "innodb-flush-log-at-trx-commit": 0, "innodb-flush-method": "nosync",
-        "innodb-doublewrite": 0, "innodb-use-native-aio": 0, "innodb-log-file-size": "8M",
-        "innodb-file-per-table": 0,
-    }  # fmt: skip
-    subprocess.run(["mkdir", data], **options)
-    process = subprocess.Popen(
-        [server, "--no-defaults", *(f"--{name}={value}" for name, value in settings.items())],
-        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-        **{name: value for name, value in options.items() if name not in ("check", "capture_output")},
-    )  # fmt: skip
-    said = []
-    for line in process.stderr:
-        said.append(line)
-        if "ready for connections" in line:
-            break
-    else:
-        pytest.fail("".join(said))
-    rest = threading.Thread(target=process.stderr.read)
-    rest.start()
-    yield str(socket)
-    with process:
-        process.kill()
-        rest.join()
+    """Yield the socket path of a MariaDB server."""
+    yield from _serve(mariadb_server(*local_folder))

@@ -1,0 +1,82 @@
+"""Differential tests of the database model: every outcome on a real server must be a behavior of the model.
+
+`run.py` runs the same comparison on more schedules, and reproduces a failure from the seed that it prints.
+"""
+
+import ast
+from contextlib import closing
+
+import pytest
+from differential import compare
+from random_transactions import LEVELS, features_of, generate
+from server_drivers import DRIVERS
+
+from quorate.language.database import query_parser
+
+CASES = [(database, level) for database in ("sqlite", "postgres", "mariadb") for level in LEVELS[database]]
+MAX_LOOSE_SHARE = 0.05
+"""The largest share of steps at which the model may allow a second outcome that is not a different abort."""
+
+
+@pytest.fixture
+def driver(request, database, tmp_path):
+    """Yield a driver that is connected to `database`."""
+    if database == "sqlite":
+        address = tmp_path
+    else:
+        pytest.importorskip("psycopg" if database == "postgres" else "pymysql")
+        address = request.getfixturevalue(database)
+    with closing(DRIVERS[database](address)) as connected:
+        yield connected
+
+
+def assert_included(report):
+    """Assert that the model allows every outcome of the server, and few others."""
+    failures = report.rejections + report.disagreements
+    if failures:
+        pytest.fail(f"{min(failures, key=len)}\n{report}", pytrace=False)
+    assert report.steps > report.schedules
+    assert report.loose_steps <= MAX_LOOSE_SHARE * report.steps, str(report)
+
+
+@pytest.mark.parametrize("database", ["sqlite"])
+def test_model_includes_the_outcomes_of_one_program(driver, database):
+    assert_included(compare(driver, database, ["nulls", "unique"], seed=2, schedules=5, per_program=5))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("database", "level"), CASES)
+def test_model_includes_the_outcomes_of_the_server(driver, database, level):
+    seed = 100 * CASES.index((database, level))
+    assert_included(
+        compare(driver, database, features_of(database), seed=seed, schedules=80, per_program=10, level=level)
+    )
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("database", LEVELS)
+def test_model_includes_the_outcomes_of_many_schedules(driver, database):
+    assert_included(compare(driver, database, features_of(database), seed=1000, schedules=10_000, per_program=40))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("database", ["sqlite"])
+def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch):
+    send = driver.send
+    monkeypatch.setattr(driver, "send", lambda client, sql, receive: send(client, sql.replace("% 4", "% 1"), receive))
+    assert compare(driver, database, ["repeated_updates"], seed=0, schedules=16, per_program=2).disagreements
+
+
+@pytest.mark.slow
+def test_generator_draws_every_method_keyword_and_lookup():
+    drawn = {}
+    for seed in range(400):
+        for node in ast.walk(ast.parse(generate("postgres", seed, features_of("postgres")).source)):
+            if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
+                drawn.setdefault(node.func.attr, set()).update(keyword.arg for keyword in node.keywords)
+    methods = {*query_parser.QUERYSET_METHODS, *query_parser.READ_METHODS, *query_parser.WRITE_METHODS}
+    assert {*methods, *query_parser.ADVISORY_METHODS, *query_parser.KEYWORDS} <= set(drawn)
+    for method, keywords in query_parser.KEYWORDS.items():
+        assert set(keywords) <= drawn[method], method
+    for method in ("filter", "exclude"):
+        assert {keyword.partition("__")[2] for keyword in drawn[method]} == {*query_parser.LOOKUPS, "isnull"}
