@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import linecache
 import random
+import traceback
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -15,6 +16,7 @@ from typing import Any, NamedTuple
 from random_transactions import COLUMNS, NO_ROW, Program, Row, encode_row, generate, literal
 from server_drivers import OBSERVER, Driver, Response
 
+from quorate.data.errors import QuorateError
 from quorate.language.database.split_transaction import FAILURES
 
 ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize")
@@ -269,8 +271,8 @@ def compare(
         report.programs += 1
         try:
             model = ModelRunner(program)
-        except Exception as error:
-            report.rejections.append(f"{heading}\ndoes not build: {type(error).__name__}: {error}")
+        except QuorateError as error:
+            report.rejections.append(f"{heading}\ndoes not build: {''.join(traceback.format_exception_only(error))}")
             continue
         driver.load(program)
         rng, logs = random.Random(program_seed), []

@@ -19,7 +19,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("database", choices=LEVELS)
     parser.add_argument("--schedules", type=int, default=1000)
-    parser.add_argument("--per-program", type=int, default=40, help="the number of schedules of each program")
+    parser.add_argument("--per-program", type=int, default=80, help="the number of schedules of each program")
     parser.add_argument("--seed", type=int, default=0, help="the seed of the first program")
     parser.add_argument("--features", help="the comma-separated features to draw from (default: all)")
     parser.add_argument("--without", default="", help="the comma-separated features to omit")
@@ -50,8 +50,8 @@ def main() -> int:
         )
     for failures in (report.rejections, report.disagreements):
         for text in sorted(failures, key=len)[: options.show]:
-            print(text, end="\n\n")
-    print(f"{report}\nFinished in {time.monotonic() - start:.0f} s.")
+            sys.stdout.write(f"{text}\n\n")
+    sys.stdout.write(f"{report}\nFinished in {time.monotonic() - start:.0f} s.\n")
     return int(bool(report.disagreements or report.rejections))
 
 

@@ -163,6 +163,13 @@ class DatabaseTable(_DatabaseDeclaration):
         self.record, self.id, self.rows, self.unique = record, id_type, rows, unique
         self.reference = RowReference(self)
 
+    def __or__(self, other: Any) -> Declaration:
+        """Return the type of a nullable foreign key, `jobs | None`."""
+        return self.reference | other
+
+    def __ror__(self, other: Any) -> Declaration:
+        return self.reference.__ror__(other)
+
     @property
     def columns(self) -> dict[str, Declaration]:
         """The column types by name, excluding the id."""
