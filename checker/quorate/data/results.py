@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
@@ -107,12 +107,28 @@ class Seconds:
 @dataclass(frozen=True)
 class ActionCoverage:
     """The number of states in which an action is `enabled`, and of the steps that it `generated`. `is_off` means that
-    the parameter values disable the action intentionally."""
+    the parameter values disable the action intentionally. `label` is the name in reports, which for a transaction's
+    step is its source line."""
 
     name: str
     enabled: int
     generated: int
     is_off: bool = False
+    label: str = field(default="", compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "label", self.label or self.name)
+
+
+@dataclass(frozen=True)
+class UncaughtError:
+    """An error that can end the method `transaction`. The statement at `span` raises the class `exception`, and `cause`
+    is the database's reason, such as "deadlock", or "" for a `raise` statement."""
+
+    transaction: str
+    exception: str
+    cause: str
+    span: Span
 
 
 @dataclass(frozen=True)
@@ -226,7 +242,8 @@ class CheckResult(Renderable):
     states at each depth, starting with the initial states. `digest`, if requested, is a hash of the state set in 16
     hexadecimal digits. `symmetry` reports on symmetry reduction. `walks` is set for random simulation, which counts no
     distinct states. `along` is the scenario that constrained the search; a state counts once per position in it.
-    `failing` is the type of the nodes that may crash or be partitioned.
+    `failing` is the type of the nodes that may crash or be partitioned. `uncaught_errors` lists the errors that
+    ended a transaction in the explored steps.
     """
 
     model: str
@@ -250,6 +267,7 @@ class CheckResult(Renderable):
     walks: Walks | None = None
     along: str | None = None
     failing: str | None = None
+    uncaught_errors: tuple[UncaughtError, ...] = ()
 
     @property
     def warnings(self) -> tuple[str, ...]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -30,6 +31,7 @@ from quorate.execution.replay_recorded import (
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.execution.state_estimation import StepPattern, violated_constraint
 from quorate.language.display_hints import hidden_variables
+from quorate.language.generated_steps import explain_lock_cycle, step_label
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
@@ -237,12 +239,14 @@ class _Rerunner:
         return Gone(self.trace(run, "run", None), reason)
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
+        if lock_cycle := explain_lock_cycle(self.model.at(run.last_state)):
+            return Still(replace(self.trace(run, "deadlock", None), reasons=lock_cycle))
         steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
         if not steps:
             return Still(self.trace(run, "deadlock", None))
         if steps[0].cut:
-            raise _UndecidedError(reasons.OnlyPrunedStep(steps[0].action))
-        return self._not_reproduced(run, reasons.NoDeadlock(steps[0].action))
+            raise _UndecidedError(reasons.OnlyPrunedStep(step_label(self.model, steps[0].action)))
+        return self._not_reproduced(run, reasons.NoDeadlock(step_label(self.model, steps[0].action)))
 
     def _check_fault(self, run: Execution) -> RerunOutcome:
         fault = self.recorded.fault

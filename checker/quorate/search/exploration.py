@@ -15,6 +15,7 @@ from quorate.data.reasons.symmetry import AuditNeedsAllStates, HasTemporalProper
 from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
+from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.explosion_diagnosis import describe_busiest_action, describe_widest_variable
@@ -58,10 +59,11 @@ class Exploration:
     def __init__(self, build: ModelBuild, selected: tuple[Property, ...], options: SearchOptions) -> None:
         self.build, self.model, self.cache_dir = build, build.model, build.cache_dir
         self.selected, self.options = selected, options
+        self.compiled = with_lock_cycle_check(self.model, selected, deadlock=options.deadlock)
         self.is_complete = False
         """True if the visited set holds every reachable state, without symmetry reduction."""
         self.start_time = time.perf_counter()
-        self.kernel = build.cached(kernel_for_build, selected)
+        self.kernel = build.cached(kernel_for_build, self.compiled)
         self.compile_end = time.perf_counter()
         self.initial = enumerate_initial_states(
             self.model, self.kernel, options.limits, options.interrupted, on_progress=options.on_progress
@@ -120,7 +122,7 @@ class Exploration:
         now = time.perf_counter()
         seconds = Seconds(now - self.start_time, 0.0, compile_time, now - self.start_time - compile_time)
         builder = CheckResultBuilder(
-            self.model, self.kernel, search, self.selected, stopped, self.initial.cuts, self.cache_dir
+            self.model, self.kernel, search, self.compiled, stopped, self.initial.cuts, self.cache_dir
         )
         return builder.build(seconds, deadlock=self.options.deadlock)
 

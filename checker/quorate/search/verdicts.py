@@ -34,7 +34,16 @@ from quorate.data.reasons.vacuous import (
     OnlyTemporalProperties,
     VacuityReason,
 )
-from quorate.data.results import ActionCoverage, CheckResult, Covered, PropertyResult, PropertyResults, Seconds, States
+from quorate.data.results import (
+    ActionCoverage,
+    CheckResult,
+    Covered,
+    PropertyResult,
+    PropertyResults,
+    Seconds,
+    States,
+    UncaughtError,
+)
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
     Cut,
@@ -48,6 +57,7 @@ from quorate.data.verdict import (
     worst_verdict,
 )
 from quorate.language.display_hints import hidden_variables
+from quorate.language.generated_steps import NO_LOCK_CYCLE, UNCAUGHT, step_label
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -72,7 +82,8 @@ class CheckResultBuilder:
         initial_cuts: dict[Span, int],
         cache_dir: Path | None,
     ) -> None:
-        self.model, self.kernel, self.search, self.selected = model, kernel, search, selected
+        self.model, self.kernel, self.search = model, kernel, search
+        self.selected = tuple(prop for prop in selected if prop is not NO_LOCK_CYCLE)
         self.safety = non_temporal_properties(selected)
         self.temporal = tuple(prop for prop in selected if prop.is_temporal)
         self.cache_dir = cache_dir
@@ -118,7 +129,19 @@ class CheckResultBuilder:
             levels=levels,
             symmetry=search.symmetry,
             failing=self.model._failing,
+            uncaught_errors=self._uncaught_errors(),
         )
+
+    def _uncaught_errors(self) -> tuple[UncaughtError, ...]:
+        """Return the errors that ended a transaction method in some step of the search."""
+        errors = []
+        # A resumed search sets both bits for a site that its checkpoint lacks.
+        for index, is_reached, is_unknown in decode_coverage(self.kernel.coverage_plans, self.search.coverage):
+            site = self.kernel.system.sites[index]
+            if site.kind.startswith(UNCAUGHT) and is_reached and not is_unknown:
+                method, exception, cause = site.kind.removeprefix(UNCAUGHT).split(" ", 2)
+                errors.append(UncaughtError(method, exception, cause, site.span))
+        return tuple(sorted(dict.fromkeys(errors), key=lambda error: (error.span.path, error.span.line)))
 
     def _handle_overflow(self) -> None:
         """Turn an integer overflow into an inconclusive verdict: it is a kernel limit, not a bug in the model."""
@@ -138,7 +161,10 @@ class CheckResultBuilder:
             enabled, generated = counts.get(action.name, (0, 0))
             counts[action.name] = enabled + stats.enabled[index], generated + stats.generated[index]
         disabled = {action.name for action in self._disabled_actions}
-        return tuple(ActionCoverage(name, *totals, is_off=name in disabled) for name, totals in counts.items())
+        return tuple(
+            ActionCoverage(name, *totals, name in disabled, step_label(self.model, name))
+            for name, totals in counts.items()
+        )
 
     @functools.cached_property
     def _disabled_actions(self) -> list[ir.ActionIR]:
@@ -151,6 +177,8 @@ class CheckResultBuilder:
         outcomes: dict[tuple[str, Span], tuple[bool, bool]] = {}
         for site, first, second in decode_coverage(self.kernel.coverage_plans, self.search.coverage):
             kind = system.sites[site].kind
+            if kind.startswith(UNCAUGHT):
+                continue
             key = (kind if kind in ("require", "within", "branch") else "quantifier", system.sites[site].span)
             before = outcomes.get(key, (False, False))
             outcomes[key] = (before[0] or first, before[1] or second)
@@ -168,7 +196,9 @@ class CheckResultBuilder:
         # Imported lazily: most checks never need it.
         from quorate.execution.explain_step import explain_initially_blocked
 
-        return explain_initially_blocked(self.model)
+        blocked = explain_initially_blocked(self.model)
+        # A transaction's later steps only wait for its earlier ones.
+        return tuple((step_label(self.model, name), guard) for name, guard in blocked if "self._doing" not in guard)
 
     def _coverage_warnings(self) -> Iterator[CoverageWarning]:
         """Yield warnings that cast doubt on a pass, such as an action that is never taken yet not switched off."""
@@ -184,7 +214,7 @@ class CheckResultBuilder:
             if action.generated and action.name in idle_steps:
                 yield idle_steps[action.name]
             if not action.generated and not action.is_off:
-                yield UncoveredAction(action.name, is_cut=self._is_action_pruned(action.name))
+                yield UncoveredAction(action.label, is_cut=self._is_action_pruned(action.name))
         yield from (ConstantVariable(name) for name in self._unchanged_variables if name not in frozen)
         for point in self._condition_coverage:
             if point.kind == "quantifier" and point.suspicion:
@@ -224,7 +254,7 @@ class CheckResultBuilder:
         if not sum(self.stats.generated):
             return NoEnabledStep(is_cut=bool(self.cuts))
         if sum(self.search.levels) == 1 and not self.cuts:
-            return OnlyStutteringSteps(tuple(action.name for action in self._action_coverage if action.generated))
+            return OnlyStutteringSteps(tuple(action.label for action in self._action_coverage if action.generated))
         return None
 
     def _verdict_without_properties(self) -> Verdict:
@@ -243,15 +273,16 @@ class CheckResultBuilder:
 
     def _property_results(self, deadlock: bool) -> tuple[PropertyResult, ...]:
         violations: dict[int | None, Verdict] = {}
-        implicit = []
+        implicit: list[PropertyResult] = []
         for violation in self.stats.violations:
             if violation.kind == "fault" and violation.property is not None:
                 violations[violation.property] = Inconclusive(EvaluationFailed())
             trace = self.replayer.counterexample(violation)
-            if violation.kind in ("invariant", "step_invariant"):
+            if trace.kind == "deadlock":
+                if not any(result.kind == "deadlock" for result in implicit):
+                    implicit.append(_deadlock_result(Violated(trace)))
+            elif violation.kind in ("invariant", "step_invariant"):
                 violations[violation.property] = Violated(trace)
-            elif violation.kind == "deadlock":
-                implicit.append(_deadlock_result(Violated(trace)))
             else:
                 implicit.append(fault_result(trace))
         if deadlock and not any(result.kind == "deadlock" for result in implicit):

@@ -66,6 +66,15 @@ def check_to_data(
             for point in result.coverage
         ],
         "unchanged": list(result.unchanged),
+        "uncaught_errors": [
+            {
+                "transaction": e.transaction,
+                "exception": e.exception,
+                "cause": e.cause,
+                "place": location_to_data(e.span),
+            }
+            for e in result.uncaught_errors
+        ],
         "along": result.along,
         "failing": result.failing,
         "walks": None if result.walks is None else asdict(result.walks),

@@ -170,7 +170,7 @@ def _write_action_table(page: TextPage, result: CheckResult) -> None:
         return
     page.blank()
     rows: list[list[Segment]] = [
-        [printable(action.name), f"{action.enabled:,}", f"{action.generated:,}"] for action in result.actions
+        [printable(action.label), f"{action.enabled:,}", f"{action.generated:,}"] for action in result.actions
     ]
     page.table(["action", "enabled", "generated"], rows, indent=2, align="lrr")
 
@@ -198,4 +198,4 @@ def _write_growth_table(page: TextPage, result: CheckResult) -> None:
     busiest = max(result.actions, key=lambda action: action.generated, default=None)
     if busiest is not None and busiest.generated:
         share = busiest.generated / sum(action.generated for action in result.actions)
-        page.line(f"{printable(busiest.name)} generates the most steps: {busiest.generated:,} ({share:.0%})", indent=2)
+        page.line(f"{printable(busiest.label)} generates the most steps: {busiest.generated:,} ({share:.0%})", indent=2)

@@ -24,6 +24,7 @@ from quorate_reports.text.trace import write_trace_headline, write_violation
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
     VERDICT_MARKS,
+    describe_uncaught_errors,
     format_duration,
     format_rate,
     format_setup,
@@ -71,6 +72,10 @@ def write_check_report(
             _write_statistics_line(page, result)
     else:
         _write_no_violation(page, result, verbose=verbose)
+    if result.uncaught_errors:
+        page.blank()
+    for sentence in describe_uncaught_errors(result.uncaught_errors):
+        page.line(sentence, indent=2, hang=2)
     write_notes(page, notes)
     if files:
         page.blank()
@@ -261,7 +266,7 @@ def _write_walk_summary(page: TextPage, result: CheckResult, walks: Walks) -> No
     speed = format_rate(walks.steps / walks.seconds) if walks.seconds else "0"
     page.line(f"{format_duration(walks.seconds)}, {speed} steps/s, seed {walks.seed}", indent=2)
     never = {
-        "taken": [action.name for action in result.actions if not action.generated and not action.is_off],
+        "taken": [action.label for action in result.actions if not action.generated and not action.is_off],
         "reached": [prop.name for prop in result.properties if prop.kind == "reachable" and prop.witness is None],
         "changed": result.unchanged,
     }

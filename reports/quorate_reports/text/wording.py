@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
-from quorate.data.results import Symmetry, Walks
+from quorate.data.results import Symmetry, UncaughtError, Walks
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Trace
 from quorate.data.verdict import (
     Cut,
@@ -158,7 +158,8 @@ def trace_headline(trace: Trace) -> str:
         return f"{name} is violated: {after}, {detail}"
     match trace.kind:
         case "deadlock":
-            return f"deadlock {after}: no action is enabled"
+            detail = "transactions wait for each other's locks" if trace.reasons else "no action is enabled"
+            return f"deadlock {after}: {detail}"
         case "reachable":
             return f"{name} is reached {after}"
         case "recoverable":
@@ -171,6 +172,22 @@ def trace_headline(trace: Trace) -> str:
             return f"a run of {pluralize(steps, 'step')}"
         case _:
             return f"{name} fails {after}"
+
+
+def describe_uncaught_errors(errors: Sequence[UncaughtError]) -> list[str]:
+    """Return a sentence per transaction: `buy can end in an uncaught OperationalError (deadlock, line 12)`."""
+    lines: dict[str, dict[tuple[str, str], dict[str, None]]] = {}
+    for error in errors:
+        kinds = lines.setdefault(error.transaction, {})
+        kinds.setdefault((error.exception, error.cause), {})[str(error.span.line)] = None
+
+    def describe(exception: str, cause: str, numbers: list[str]) -> str:
+        return f"{exception} ({cause}{', ' * bool(cause)}line{'s' * (len(numbers) > 1)} {join_names(numbers)})"
+
+    return [
+        printable(f"{name} can end in an uncaught {' or '.join(describe(*kind, [*kinds[kind]]) for kind in kinds)}")
+        for name, kinds in lines.items()
+    ]
 
 
 def format_setup(parameters: Mapping[str, Data], failing: str | None = None) -> str:
@@ -235,6 +252,6 @@ def has_false_condition(trace: Trace) -> bool:
 
     Other explanations start with a true statement: a heading, or a step that the refined model does not allow.
     """
-    if not trace.reasons or trace.fault is not None or trace.kind in (*WITNESS_KINDS, "refines"):
+    if not trace.reasons or trace.fault is not None or trace.kind in (*WITNESS_KINDS, "refines", "deadlock"):
         return False
     return not trace.reasons[0].startswith(f"{VIOLATED_HEADING} ")

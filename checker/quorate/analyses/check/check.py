@@ -62,7 +62,8 @@ def check(
     A model class is checked with its default parameters. Pass an instance for others: `check(JobQueue(workers=3))`.
 
     `properties` names the properties to check (default: all). `deadlock` also reports reachable states with no enabled
-    step. `keep_going` looks for a violation of every state property instead of stopping at the first; a violated step
+    step, and database transactions that wait for each other's locks.
+    `keep_going` looks for a violation of every state property instead of stopping at the first; a violated step
     invariant or a runtime error in a step still ends the search.
 
     `max_states`, `max_depth`, `max_time` (seconds) and `max_memory` (bytes; default: 90% of free memory) limit the

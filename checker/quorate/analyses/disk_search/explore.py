@@ -76,7 +76,7 @@ class DiskExploration:
     def _open_directory(self) -> SearchDirectory:
         run, options = self.in_memory, self.in_memory.options
         flags = {"deadlock": options.deadlock, "keep_going": options.keep_going, "symmetry": self.finder.is_pending}
-        make_key = partial(compute_resume_key, run.model, run.kernel.system, run.selected, flags)
+        make_key = partial(compute_resume_key, run.model, run.kernel.system, run.compiled, flags)
         codec = CheckpointCodec(run.kernel.system, run.kernel.coverage_plans)
         return SearchDirectory(self.path, make_key, codec, resume=options.resume)
 

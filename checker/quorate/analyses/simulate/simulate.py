@@ -21,6 +21,7 @@ from quorate.data.results import CheckResult, PropertyResult, PropertyResults, S
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
+from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.state import Transition
@@ -81,6 +82,7 @@ def simulate(
     if scenario is not None:
         build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
         model = build.model
+    chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
     with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop:
         kernel = build.cached(kernel_for_build, chosen)
         compiled = time.perf_counter()

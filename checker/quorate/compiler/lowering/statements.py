@@ -19,11 +19,12 @@ from quorate.compiler.lowering.state_writes import WriteLowerer
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
 from quorate.language.display_hints import record_sql, title
+from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import is_generated
 from quorate.language.transform.text_templates import parse_expr
-from quorate.language.types import BagType, OptionType, SeqType, SetType
+from quorate.language.types import BOOL, BagType, OptionType, SeqType, SetType
 
 UNSUPPORTED_STATEMENTS = {
     ast.While: ("while", "use a `for` loop, or `require` to wait for a condition", "Q102"),
@@ -76,6 +77,9 @@ class StatementLowerer(WriteLowerer):
 
     def lower_statement(self, node: ast.stmt) -> list[ir.Statement]:
         match node:
+            case ast.Expr(ast.Constant(str() as marker)) if marker.startswith(UNCAUGHT) and is_generated(node):
+                # Coverage of this empty branch records whether the search gets here.
+                return [ir.Branch(ir.Const(BOOL, True), (), (), self.new_site(marker, node))]
             case ast.Expr(ast.Constant()) | ast.Pass():
                 return []
             case ast.Expr(ast.Call() as call):

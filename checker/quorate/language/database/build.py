@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ast
+import re
+from collections import Counter
 from types import FunctionType
 from typing import Any
 
@@ -142,6 +144,7 @@ class _DatabaseBuilder:
             declare(self.model, name, _compile_method(name, f"self, {parameters}", body, origin, {}, self.first_method))
         for splitter, step in steps:
             self._add_action(splitter, step)
+        declare(self.model, "_step_labels", _step_labels(steps))
         declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
 
     def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:
@@ -171,6 +174,19 @@ class _DatabaseBuilder:
         fair = splitter.method.fair
         decorator = action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)
         declare(self.model, step.name, decorator(body))
+
+
+def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> dict[str, str]:
+    """Return the name that reports use for each step: its source line and method, numbered if they are ambiguous."""
+    labels, counts = dict[str, str](), Counter[str]()
+    for splitter, step in steps:
+        kind = re.match(r"begin|commit\d*_lost|commit|", step.name.removeprefix(f"{splitter.name}_"))
+        assert kind is not None
+        prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
+        label = f"{prefix}line {step.node.lineno} in {splitter.name}"
+        counts[label] += 1
+        labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"
+    return labels
 
 
 def _compile_method(

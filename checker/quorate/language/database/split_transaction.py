@@ -10,6 +10,7 @@ from quorate.language.database.declarations import Database, DatabaseTable, Tran
 from quorate.language.database.live_locals import TransactionMethod
 from quorate.language.database.program_points import ProgramPoint, StepOperation
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.transform.continuations import Continuation, live_names
 from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment
 
@@ -164,7 +165,8 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
                             Continuation(tuple(handler.body), "branch", node, block.outer), has_queried=True
                         )
             block = block.outer
-        return code + self.emit_method_exit()
+        marker = f"{UNCAUGHT}{self.name} {raised[0]} {message if error in FAILURES else ''}"
+        return code + self.emit(repr(marker), node) + self.emit_method_exit()
 
     def emit_savepoint(self, verb: str, block: Continuation) -> list[ast.stmt]:
         """Emit the `save`, `release` or `roll_back_to` operation for the savepoint of `block`."""

@@ -26,6 +26,7 @@ from quorate_reports.text.values import format_value, printable
 from quorate_reports.text.wording import (
     CSS_CLASSES,
     bound_location,
+    describe_uncaught_errors,
     format_bytes,
     format_duration,
     format_rate,
@@ -97,7 +98,7 @@ def check_to_html(
         tone=CSS_CLASSES[verdict_style(result.verdict)],
         is_violated=isinstance(result.verdict, Violated),
         searched=format_statistics(result),
-        notes=[printable(describe_note(note)) for note in notes],
+        notes=[*describe_uncaught_errors(result.uncaught_errors), *(printable(describe_note(note)) for note in notes)],
         warnings=[printable(warning) for warning in result.warnings],
         facts=_statistics_rows(result),
         groups=groups,
@@ -180,7 +181,7 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
 def _action_rows(result: CheckResult) -> list[ActionRow]:
     maximum = max((action.generated for action in result.actions), default=0)
     return [
-        ActionRow(printable(action.name), action.enabled, action.generated, proportion_bar(action.generated, maximum))
+        ActionRow(printable(action.label), action.enabled, action.generated, proportion_bar(action.generated, maximum))
         for action in result.actions
     ]
 

@@ -33,7 +33,7 @@ def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationM
 
 def untaken_actions_note(result: CheckResult) -> UntakenActions | None:
     """Return a note on the actions that a passing check never took, except those that a parameter disables."""
-    names = tuple(action.name for action in result.actions if not action.generated and not action.is_off)
+    names = tuple(action.label for action in result.actions if not action.generated and not action.is_off)
     return UntakenActions(names) if names and _has_passed(result) else None
 
 

@@ -52,7 +52,7 @@ class CheckOptions:
     folder: Path | None = folder_option()
     report: Path | None = option("--report", "Also write an HTML report.", metavar="FILE", type=Path, rerun=False)
     deadlock: bool = option(
-        "--deadlock", "Report states with no enabled step as deadlocks.", default=False, group=ENGINE
+        "--deadlock", "Report database deadlocks and states with no enabled step.", default=False, group=ENGINE
     )
     max_states: str | None = option("--max-states", "Stop at N distinct states (e.g. 10M).", metavar="N", group=LIMITS)
     max_depth: str | None = option("--max-depth", "Stop at search depth N.", metavar="N", group=LIMITS)

@@ -72,7 +72,7 @@ class SimulateOptions:
     max_time: str | None = max_time_option("Stop after TIME (90, 90s, 5m, 1h).  [default: 10s, without --walks]")
     faults: FaultBudgets | None = faults_option()
     deadlock: bool = option(
-        "--deadlock", "Report a state with no enabled step as a deadlock.", default=False, group=ENGINE
+        "--deadlock", "Report database deadlocks and states with no enabled step.", default=False, group=ENGINE
     )
     threads: str | None = option(
         "--threads", "Number of threads.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False

@@ -1,0 +1,51 @@
+"""The view that searches and reports have of the steps generated for a database model's transactions.
+
+This module does not import the database package, which most models never load.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from quorate.data.errors import join_names
+from quorate.language.properties.base import Property
+
+UNCAUGHT = "uncaught "
+"""The prefix of the string statement that marks the point at which an error leaves a transaction method. The method,
+the exception class and the cause follow, separated by spaces. The marker is also the kind of its coverage site.
+Fingerprints ignore string statements, so the marker does not invalidate a stored search."""
+
+
+def transaction_of(model: Any, action: str) -> str | None:
+    """Return the name of the transaction method that `action` is a step of, or None for any other action."""
+    steps: dict[str, tuple[str, str]] = getattr(model, "_made_steps", None) or {}
+    return steps[action][0] if action in steps else None
+
+
+def step_label(model: Any, action: str) -> str:
+    """Return an action's name for reports. A transaction's step is named by its source: `line 19 in switch`."""
+    labels: dict[str, str] = getattr(model, "_step_labels", None) or {}
+    return labels.get(action, action)
+
+
+def _has_no_wait_cycle(self: Any) -> bool:
+    return not any(self._is_deadlocked(client) for client in self._Client)
+
+
+NO_LOCK_CYCLE = Property("invariant", _has_no_wait_cycle, given="no database deadlock")
+"""The invariant that the wait-for graph of the database's clients has no cycle."""
+
+
+def with_lock_cycle_check(model: Any, properties: tuple[Property, ...], *, deadlock: bool) -> tuple[Property, ...]:
+    """Return the properties to compile for a search, followed by `NO_LOCK_CYCLE` if it detects database deadlocks."""
+    return (*properties, NO_LOCK_CYCLE) if deadlock and getattr(model, "_made_steps", None) else properties
+
+
+def explain_lock_cycle(view: Any) -> tuple[str, ...]:
+    """Return a trace's reasons for a database deadlock, or () if there is none. `view` is a model bound to a state."""
+    if not getattr(view, "_made_steps", None):
+        return ()
+    clients = [client for client in view._Client if view._is_deadlocked(client)]
+    names = [repr(view._who(client) if len(view._client_types) > 1 else client) for client in clients]
+    reason = f"{join_names(names)} wait for each other's locks, so the database aborts one of their transactions."
+    return (reason,) if names else ()
