@@ -24,7 +24,7 @@ from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import is_generated
 from quorate.language.transform.text_templates import parse_expr
-from quorate.language.types import BOOL, BagType, OptionType, SeqType, SetType
+from quorate.language.types import BagType, BoolType, OptionType, SeqType, SetType
 
 UNSUPPORTED_STATEMENTS = {
     ast.While: ("while", "use a `for` loop, or `require` to wait for a condition", "Q102"),
@@ -79,7 +79,7 @@ class StatementLowerer(WriteLowerer):
         match node:
             case ast.Expr(ast.Constant(str() as marker)) if marker.startswith(UNCAUGHT) and is_generated(node):
                 # Coverage of this empty branch records whether the search gets here.
-                return [ir.Branch(ir.Const(BOOL, True), (), (), self.new_site(marker, node))]
+                return [ir.Branch(ir.Const(BoolType(), True), (), (), self.new_site(marker, node))]
             case ast.Expr(ast.Constant()) | ast.Pass():
                 return []
             case ast.Expr(ast.Call() as call):
