@@ -23,9 +23,9 @@ FEATURES = {
     "lookups": ALL,
     "exclude": ALL,
     "row_methods": ALL,
-    "wait_policies": ALL,
+    "wait_policies": ("postgres", "mariadb"),
     "named_arguments": ALL,
-    "share_locks": ALL,
+    "share_locks": ("postgres", "mariadb"),
     "no_key": ("postgres",),
     "lock_of": ("postgres",),
     "advisory_locks": ("postgres",),
@@ -218,6 +218,8 @@ class _Generator:
             self.block(self.rng.choice([0, 0, 1]))
         self.indent -= 1
         self.statements.append(Statement("COMMIT"))
+        # The model refuses to use a row after the transaction that read it.
+        self.fetched.clear()
 
     def block(self, size: int) -> None:
         for position in range(size):
