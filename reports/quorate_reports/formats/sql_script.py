@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import join_names
@@ -26,6 +27,7 @@ def sessions_to_sql(sessions: SqlSessions, title: str) -> str:
     lines = [
         f"-- {title}",
         f"-- Open {sessions.shell} once per client ({clients}). Paste each line, in order, into its client's shell.",
+        *(f"-- {line}" for caveat in sessions.caveats for line in textwrap.wrap(caveat, MAX_COLUMN_WIDTH)),
         "",
         *(f"{statement};" for statement in sessions.setup),
         "",

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import ast
 import enum
+import re
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.declarations import Option
 from quorate.language.types import NodeValue
 
 SqlPart: TypeAlias = "str | ast.expr"
@@ -16,57 +19,127 @@ SqlPart: TypeAlias = "str | ast.expr"
 OPERATORS: Mapping[type, str] = {
     ast.Eq: "==", ast.NotEq: "!=", ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=", ast.In: "IN",
     ast.NotIn: "NOT IN", ast.Add: "+", ast.Sub: "-", ast.Mult: "*", ast.Mod: "%", ast.FloorDiv: "/",
-    ast.And: "AND", ast.Or: "OR",
+    ast.And: "AND", ast.Or: "OR", ast.Is: "==", ast.IsNot: "!=",
 }  # fmt: skip
-LOCK_CLAUSES = {"wait": " FOR UPDATE", "nowait": " FOR UPDATE NOWAIT", "skip": " FOR UPDATE SKIP LOCKED"}
+LOCK_MODES = {"update": " FOR UPDATE", "no_key": " FOR NO KEY UPDATE", "share": " FOR SHARE"}
+WAIT_POLICIES = {"wait": "", "nowait": " NOWAIT", "skip": " SKIP LOCKED"}
+INNODB_SHARE_MODE = " LOCK IN SHARE MODE"
+"""The spelling of FOR SHARE that both MySQL and MariaDB accept."""
+
+
+def quote_identifier(name: str, *, is_mysql: bool) -> str:
+    """Quote a table or column name, which may be a reserved word such as `user` or `order`."""
+    return f"`{name}`" if is_mysql else f'"{name}"'
 
 
 def sql_parts(query: TableQuery, table: DatabaseTable, *, is_mysql: bool) -> list[SqlPart]:
     """Return the SQL of a query as a list of text fragments and value expressions."""
-    where: list[SqlPart] = [] if query.where is None else [" WHERE ", *_to_sql(query.where)]
-    columns, lock = ", ".join(["id", *table.columns]), LOCK_CLAUSES.get(query.lock or "", "")
     if query.table == ADVISORY_TABLE and isinstance(query.where, ast.Compare):
-        name = "pg_try_advisory_xact_lock" if query.lock == "skip" else "pg_advisory_xact_lock"
-        return [f"SELECT {name}(", query.where.comparators[0], ")"]
+        return [f"SELECT {_advisory_function(query)}(", query.where.comparators[0], ")"]
+    writer = _SqlWriter(table, is_mysql)
+    where: list[SqlPart] = [] if query.where is None else [" WHERE ", *writer.expression(query.where)]
+    name, columns = writer.quote(table.name), ", ".join(["id", *map(writer.quote, table.columns)])
+    lock = writer.lock_clause(query)
     match query.op:
         case "update":
-            assignments = enumerate(query.values.items())
-            changes = [[f"{', ' * (i > 0)}{name} = ", *_to_sql(value)] for i, (name, value) in assignments]
-            return [f"UPDATE {table.name} SET ", *(part for change in changes for part in change), *where]
+            changes = [
+                [f"{', ' * (i > 0)}{writer.quote(column)} = ", *writer.expression(value)]
+                for i, (column, value) in enumerate(query.values.items())
+            ]
+            return [f"UPDATE {name} SET ", *(part for change in changes for part in change), *where]
         case "delete":
-            return [f"DELETE FROM {table.name}", *where]
+            return [f"DELETE FROM {name}", *where]
         case "create":
             values = [part for value in query.values.values() for part in (", ", value)]
-            verb, conflict = (_mysql_insert_clauses if is_mysql else _postgres_insert_clauses)(query, table)
-            names = ", ".join(["id", *query.values])
-            return [f"{verb} INTO {table.name} ({names}) VALUES (", ast.Name("r_", ast.Load()), *values, f"){conflict}"]
+            verb, conflict = writer.insert_clauses(query)
+            names = ", ".join(["id", *map(writer.quote, query.values)])
+            return [f"{verb} INTO {name} ({names}) VALUES (", ast.Name("r_", ast.Load()), *values, f"){conflict}"]
         case "count" | "len" if not lock:
-            return [f"SELECT count(*) FROM {table.name}", *where]
+            return [f"SELECT count(*) FROM {name}", *where]
+        case "exists" if not lock:
+            return [f"SELECT EXISTS (SELECT 1 FROM {name}", *where, ")"]
         case "exists":
-            return [f"SELECT EXISTS (SELECT 1 FROM {table.name}", *where, ")"]
+            return [f"SELECT 1 FROM {name}", *where, f" ORDER BY id LIMIT 1{lock}"]
         case "rows":
-            return [f"SELECT {columns} FROM {table.name}", *where, f" ORDER BY id{lock}"]
+            return [f"SELECT {columns} FROM {name}", *where, f" ORDER BY id{lock}"]
         case "len":
-            return [f"SELECT id FROM {table.name}", *where, f" ORDER BY id{lock}"]
-    return [f"SELECT {columns} FROM {table.name}", *where, f" ORDER BY id LIMIT 1{lock}"]
+            return [f"SELECT id FROM {name}", *where, f" ORDER BY id{lock}"]
+    return [f"SELECT {columns} FROM {name}", *where, f" ORDER BY id LIMIT 1{lock}"]
 
 
-def _mysql_insert_clauses(query: TableQuery, _: DatabaseTable) -> tuple[str, str]:
-    """Return the verb and the conflict clause of an INSERT in MySQL."""
-    changes = ", ".join(f"{name} = VALUES({name})" for name in query.values)
-    return {
-        "nothing": ("INSERT IGNORE", ""),
-        "update": ("INSERT", f" ON DUPLICATE KEY UPDATE {changes}"),
-    }.get(query.on_conflict, ("INSERT", ""))
+def _advisory_function(query: TableQuery) -> str:
+    if query.session == "unlock":
+        return "pg_advisory_unlock"
+    return f"pg_{'try_' * (query.lock == 'skip')}advisory_{'' if query.session else 'xact_'}lock"
 
 
-def _postgres_insert_clauses(query: TableQuery, table: DatabaseTable) -> tuple[str, str]:
-    """Return the verb and the conflict clause of an INSERT in PostgreSQL and SQLite."""
-    if query.on_conflict != "update":
-        return "INSERT", " ON CONFLICT DO NOTHING" if query.on_conflict else ""
-    key = ("id",) if query.key is not None else table.unique[0] if table.unique else ()
-    changes = ", ".join(f"{name} = EXCLUDED.{name}" for name in query.values if name not in key)
-    return "INSERT", f" ON CONFLICT ({', '.join(key)}) DO UPDATE SET {changes}"
+@dataclass(frozen=True)
+class _SqlWriter:
+    """A writer of the clauses and expressions of a statement on `table`."""
+
+    table: DatabaseTable
+    is_mysql: bool
+
+    def quote(self, name: str) -> str:
+        return quote_identifier(name, is_mysql=self.is_mysql)
+
+    def lock_clause(self, query: TableQuery) -> str:
+        if query.lock not in WAIT_POLICIES:
+            return ""
+        mode = INNODB_SHARE_MODE if self.is_mysql and query.strength == "share" else LOCK_MODES[query.strength]
+        return mode + WAIT_POLICIES[query.lock]
+
+    def insert_clauses(self, query: TableQuery) -> tuple[str, str]:
+        """Return the verb and the conflict clause of an INSERT."""
+        if not query.on_conflict:
+            return "INSERT", ""
+        if query.on_conflict == "nothing":
+            return ("INSERT IGNORE", "") if self.is_mysql else ("INSERT", " ON CONFLICT DO NOTHING")
+        columns = [*map(self.quote, query.values)]
+        if self.is_mysql:
+            return "INSERT", f" ON DUPLICATE KEY UPDATE {', '.join(f'{name} = VALUES({name})' for name in columns)}"
+        key = [*map(self.quote, self.table.unique[0])] if query.key is None and self.table.unique else ["id"]
+        # SET needs at least one column.
+        updated = [name for name in columns if name not in key] or key
+        changes = ", ".join(f"{name} = EXCLUDED.{name}" for name in updated)
+        return "INSERT", f" ON CONFLICT ({', '.join(key)}) DO UPDATE SET {changes}"
+
+    def expression(self, node: ast.expr) -> list[SqlPart]:
+        """Translate an expression to SQL parts. Subexpressions that do not mention the current row remain Python."""
+        if not any(isinstance(child, ast.Name) and child.id in ("row_", "r_") for child in ast.walk(node)):
+            return [node]
+        sql = self.expression
+        match node:
+            case ast.Name():
+                return ["id"]
+            case ast.Attribute(_, name):
+                return [self.quote(name)]
+            case ast.UnaryOp(ast.Not(), inner):
+                # The model's conditions are two-valued, whereas NOT of a comparison with NULL is still unknown.
+                return ["(", *sql(inner), ") IS NOT TRUE"] if self._may_be_null(inner) else ["NOT (", *sql(inner), ")"]
+            case ast.UnaryOp(ast.USub(), inner):
+                return ["-(", *sql(inner), ")"]
+            case ast.BinOp(left, operator, right):
+                symbol = "DIV" if self.is_mysql and isinstance(operator, ast.FloorDiv) else OPERATORS[type(operator)]
+                return ["(", *sql(left), f" {symbol} ", *sql(right), ")"]
+            case ast.Compare(left, [operator], [right]):
+                return [*sql(left), f" {OPERATORS[type(operator)]} ", *sql(right)]
+            case ast.BoolOp(operator, operands):
+                parts = _join(f" {OPERATORS[type(operator)]} ", map(sql, operands))
+                return ["(", *parts, ")"] if isinstance(operator, ast.Or) else parts
+            case ast.Tuple(items) | ast.List(items) | ast.Set(items):
+                return ["(", *_join(", ", map(sql, items)), ")"]
+            case ast.IfExp(test, then, otherwise):
+                return ["CASE WHEN ", *sql(test), " THEN ", *sql(then), " ELSE ", *sql(otherwise), " END"]
+        return [ast.unparse(node)]
+
+    def _may_be_null(self, node: ast.expr) -> bool:
+        columns = (self.table.columns.get(child.attr) for child in ast.walk(node) if isinstance(child, ast.Attribute))
+        return any(isinstance(column, Option) for column in columns)
+
+
+def _join(separator: str, operands: Iterable[list[SqlPart]]) -> list[SqlPart]:
+    return [part for operand in operands for part in (separator, *operand)][1:]
 
 
 def alternate_parts(parts: Iterable[SqlPart]) -> list[ast.expr]:
@@ -84,28 +157,6 @@ def alternate_parts(parts: Iterable[SqlPart]) -> list[ast.expr]:
     return arguments
 
 
-def _to_sql(node: ast.expr) -> list[SqlPart]:
-    """Translate an expression to SQL parts. Subexpressions that do not mention the current row remain Python."""
-    names = {child.id for child in ast.walk(node) if isinstance(child, ast.Name)}
-    if not names & {"row_", "r_"}:
-        return [node]
-    match node:
-        case ast.Name():
-            return ["id"]
-        case ast.Attribute(_, name):
-            return [name]
-        case ast.UnaryOp(ast.Not(), inner):
-            return ["NOT (", *_to_sql(inner), ")"]
-        case ast.BinOp(left, operator, right):
-            return ["(", *_to_sql(left), f" {OPERATORS[type(operator)]} ", *_to_sql(right), ")"]
-        case ast.Compare(left, [operator], [right]):
-            return [*_to_sql(left), f" {OPERATORS[type(operator)]} ", *_to_sql(right)]
-        case ast.BoolOp(operator, [first, *others]):
-            separator = f" {OPERATORS[type(operator)]} "
-            return [*_to_sql(first), *(part for operand in others for part in (separator, *_to_sql(operand)))]
-    return [ast.unparse(node)]
-
-
 def sql_literal(value: Any) -> str:
     """Format a value as an SQL literal. A row id becomes its 1-based number, and any other node its quoted name."""
     match value:
@@ -120,7 +171,7 @@ def sql_literal(value: Any) -> str:
         case str():
             return "'" + value.replace("'", "''") + "'"
         case tuple() | list() | set() | frozenset():
-            return f"({', '.join(map(sql_literal, value))})"
+            return f"({', '.join(map(sql_literal, value)) or 'NULL'})"
     return str(value)
 
 
@@ -129,4 +180,5 @@ def format_sql(parts: Iterable[Any]) -> str:
     text = "".join(part if index % 2 == 0 else sql_literal(part) for index, part in enumerate(parts))
     for python, sql in ((" == NULL", " IS NULL"), (" != NULL", " IS NOT NULL"), (" == ", " = "), (" != ", " <> ")):
         text = text.replace(python, sql)
-    return text
+    # PostgreSQL's advisory locks have integer keys.
+    return re.sub(r"^(SELECT pg_\w*advisory\w*)\(('.*')\)$", r"\1(hashtext(\2))", text)
