@@ -110,6 +110,8 @@ class _Generator:
         self.nullable = {"v", "u", "parent"} if "nulls" in self.features else set()
         keys = [key for name, key in (("unique", ("u",)), ("composite_unique", ("u", "v"))) if name in self.features]
         self.unique = rng.choice(keys) if keys else ()
+        # Lock conflicts need two statements on one row, so most programs concentrate on a parent and its child.
+        self.contention, self.hot_id = rng.choice([0, 0.5, 0.85]), rng.choice(self.initial_ids)
         self.lines: list[str] = []
         self.statements: list[Statement] = []
         self.fetched: list[tuple[str, str]] = []
@@ -127,7 +129,7 @@ class _Generator:
                 (key, self.value("v"), None if self.chance("nulls", 0.3) else u)
                 for u, key in enumerate(self.initial_ids)
             ],
-            "parts": [(1, rng.choice(self.initial_ids), 0)] if "foreign_keys" in self.features else [],
+            "parts": [(1, self.hot_id, 0)] if "foreign_keys" in self.features else [],
         }
         program.inserts = [
             f"INSERT INTO {table} VALUES ({', '.join(map(literal, row))})" for table in rows for row in rows[table]
@@ -180,7 +182,7 @@ class _Generator:
             f"    Row = Record(v=Int(0, 3){optional}, u=Int(0, 3){optional})",
             f"    t = table(Row, id=Int(1, {self.max_id}), rows={initial('t', 'Row', self.max_id)}{unique})",
             *parts * ("foreign_keys" in self.features),
-            "    results = Map(Client, Seq(Int(-1, 599), 16), init=())",
+            "    results = Map(Client, Seq(Int(-1, 599), 20), init=())",
         ]
 
     # -- control flow
@@ -226,7 +228,8 @@ class _Generator:
             table = "parts" if self.chance("foreign_keys", 0.45) else "t"
             kinds = [self.read, self.locking_read, self.locking_read, self.update, self.update, self.delete]
             kinds += [self.insert, self.insert]
-            kinds += [self.repeated_update] * ("repeated_updates" in self.features)
+            kinds += [self.locking_read] * len(self.features & {"wait_policies", "share_locks", "no_key"})
+            kinds += [self.repeated_update] * 2 * ("repeated_updates" in self.features)
             kinds += [self.advisory_lock] * 2 * ("advisory_locks" in self.features)
             kinds += [self.session_lock] * 3 * ("session_locks" in self.features)
             # A row method may be skipped, so it never opens a transaction.
@@ -261,6 +264,8 @@ class _Generator:
     # -- values and conditions
 
     def key(self, table: str) -> int:
+        if self.rng.random() < self.contention:
+            return 1 if table == "parts" else self.hot_id
         if table == "parts":
             return self.rng.choice([1, 1, 2])
         return self.rng.choice([*self.initial_ids, *range(1, self.max_id + 1)])
@@ -298,7 +303,7 @@ class _Generator:
         """Return a query set and its WHERE clause."""
         rng = self.rng
         needs_id_order = is_write and self.is_postgres and "row_order" not in self.features
-        if rng.random() < 0.3 or (needs_id_order and "seqscan" in self.features):
+        if rng.random() < max(0.2, self.contention) or (needs_id_order and "seqscan" in self.features):
             key = self.key(table)
             return f"self.{table}.filter(id={key})", f"id = {key}"
         columns = rng.sample(["id", *COLUMNS[table]], rng.choice([0, 1, 1, 1, 2]))
@@ -383,7 +388,7 @@ class _Generator:
 
     def repeated_update(self, table: str) -> None:
         key = self.key(table)
-        for _ in range(2):
+        for _ in range(self.rng.choice([2, 2, 3])):
             self.update(table, (f"self.{table}.filter(id={key})", f"id = {key}"))
 
     def delete(self, table: str) -> None:
@@ -391,7 +396,7 @@ class _Generator:
         self.add(f"{rows}.delete()", f"DELETE FROM {table} WHERE {where}", "changed")
 
     def insert(self, table: str) -> None:
-        values = {"id": self.rng.randint(1, self.max_id if table == "t" else 2)}
+        values = {"id": self.rng.randint(1, self.max_id) if table == "t" else self.rng.choice([1, 2, 2])}
         values |= {column: self.value(column) for column in COLUMNS[table]}
         arguments = ", ".join(f"{column}={value}" for column, value in values.items())
         call = f"self.{table}.create({arguments}"
