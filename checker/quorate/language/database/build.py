@@ -9,7 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, Diagnostic
-from quorate.language.actions import action, require, within
+from quorate.language.actions import action
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
@@ -18,19 +18,16 @@ from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
 from quorate.language.database.transactions import DatabaseTraits, helper_methods
 from quorate.language.database.variables import DatabaseVariables, declare, declare_committed_table
 from quorate.language.declarations import Bool, Int, Record
-from quorate.language.display_hints import record_sql, title
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at, load_error
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_statements
-
-STEP_GLOBALS = {"require_": require, "within_": within, "title_": title, "in_sql_": record_sql}
-"""The functions that generated steps call. A trailing `_` avoids clashes with the user's names."""
 
 
 def build_database(model: type) -> None:
@@ -138,10 +135,8 @@ class _DatabaseBuilder:
         for splitter in splitters:
             for name, local in splitter.locals.items():
                 variables.declare_local(f"_{splitter.name}_{name}", local)
-        for name, parameters, source in helper_methods(self.schema.tables, references, traits):
-            origin = _first_line_node(self.first_method)
-            body = parse_statements(source, origin)
-            declare(self.model, name, _compile_method(name, f"self, {parameters}", body, origin, {}, self.first_method))
+        for helper in helper_methods(self.schema.tables, references, traits, _first_line_node(self.first_method)):
+            declare(self.model, helper.name, compile_function(helper, self.first_method, STEP_GLOBALS))
         for splitter, step in steps:
             self._add_action(splitter, step)
         declare(self.model, "_step_labels", _step_labels(steps))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -10,8 +9,6 @@ from quorate.language.database.declarations import Transaction
 from quorate.language.database.variables import declare
 from quorate.language.declarations import Declaration, Int, Node
 from quorate.language.reserved_names import error_at
-
-WAIT_TITLE = re.compile(r'title_\(self, "waits for", (.+)\)')
 
 
 class DatabaseClients:
@@ -52,9 +49,9 @@ class DatabaseClients:
         index = next(index for index, other in enumerate(self.types) if other is kind)
         return f"({name}.index + self._first_client{index})"
 
-    def rewrite_titles(self, source: str) -> str:
-        """Rewrite the "waits for" titles in generated source to show nodes instead of client numbers."""
-        return source if len(self.types) == 1 else WAIT_TITLE.sub(r'title_(self, "waits for", self._who(\1))', source)
+    def title_source(self, client: str) -> str:
+        """Return source code that shows the value of the expression `client` as a node, rather than as a number."""
+        return client if len(self.types) == 1 else f"self._who({client})"
 
 
 def _who(self: Any, number: int) -> Any:

@@ -143,7 +143,7 @@ class TransactionMethod:
 
     def emit(self, text: str, where: Any, **parts: Part) -> list[ast.stmt]:
         """Parse a source template into statements, with `W` bound to the client."""
-        return parse_statements(self.clients.rewrite_titles(text), where, self.base_parts | parts)
+        return parse_statements(text, where, self.base_parts | parts)
 
 
 class _LocalRewriter(ast.NodeTransformer):

@@ -1,31 +1,44 @@
+# ruff: noqa: N803
 """Generation of all steps of a transaction method: SQL statements, COMMITs, and visible Python code between them."""
 
 from __future__ import annotations
 
 import ast
-import textwrap
+from typing import Any
 
+from quorate.language.database.dialects import serializable
 from quorate.language.database.live_locals import LocalPromoted
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.query_parser import TableQuery
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter
+from quorate.language.database.step_globals import in_sql_, require_, title_
 from quorate.language.transform.continuations import Continuation
+from quorate.language.transform.templates import Block, TemplateScope, template
 
-LOST_COMMIT = """
-require_(self._lost < self._may_be_lost)
-self._lost += 1
-if done:
-    title_(self, "COMMIT is done")
+
+@template
+def commit(self: Any, W: Any, DONE: Block) -> None:
+    """Commit the transaction and continue after it."""
     in_sql_(self, None, "COMMIT")
     self._commit(W)
-else:
-    title_(self, "COMMIT is not done")
-    in_sql_(self, None, "ROLLBACK")
-    self._rollback(W)
-"""
-"""Template for a connection that breaks during COMMIT. `done` chooses whether the commit took effect."""
+    DONE()
+
+
+@template
+def lost_commit(self: Any, W: Any, done: Any) -> None:
+    """Break the connection during COMMIT. `done` chooses whether the commit took effect."""
+    require_(self._lost < self._may_be_lost)
+    self._lost += 1
+    if done:
+        title_(self, "COMMIT is done")
+        in_sql_(self, None, "COMMIT")
+        self._commit(W)
+    else:
+        title_(self, "COMMIT is not done")
+        in_sql_(self, None, "ROLLBACK")
+        self._rollback(W)
 
 
 def generate_steps(splitter: TransactionSplitter) -> list[TransactionStep]:
@@ -46,8 +59,9 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
     query = splitter.parser.parse(first.value) if isinstance(first, ast.Expr | ast.Assign) else None
     steps, done, writer = list[TransactionStep](), set[str](), None
     if first is None or query is None:
-        idle = f'require_(self._doing[W] == self._Place.{IDLE})\ntitle_(self, "{splitter.name}")'
-        body = [*splitter.emit(idle, splitter.tree), *prologue, *splitter.lower_rest(block, has_queried=False)]
+        body = splitter.emit(f"require_(self._doing[W] == self._Place.{IDLE})", splitter.tree)
+        body += splitter.emit(f'title_(self, "{splitter.name}")', splitter.tree)
+        body += [*prologue, *splitter.lower_rest(block, has_queried=False)]
         steps.append(TransactionStep(f"{splitter.name}_begin", splitter.extra_args, body, splitter.tree))
     else:
         point = splitter.point_before(block, query, first)
@@ -102,10 +116,14 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
     """Return the step at a program point, plus a lost-connection variant for a COMMIT if enabled."""
     steps = [_normal_step(splitter, point)]
     if point.op == "commit" and splitter.loses_commits:
-        body = splitter.emit(f"{_pc_guard(point)}\n{LOST_COMMIT}", point.node)
+        body = splitter.emit(_pc_guard(point), point.node) + _scope(splitter, point).statements(lost_commit)
         failure = splitter.emit_failure(point.block.outer, "lost", point.node)
         steps.append(TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node))
     return steps
+
+
+def _scope(splitter: TransactionSplitter, point: ProgramPoint) -> TemplateScope:
+    return TemplateScope(point.node, splitter.base_parts)
 
 
 def _pc_guard(point: ProgramPoint) -> str:
@@ -118,12 +136,12 @@ def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> Transact
     guard = splitter.emit(_pc_guard(point), point.node)
     if point.op == "commit":
         assert point.block.outer is not None
-        parts = {"DONE": splitter.lower_rest(point.block.outer, has_queried=True)}
-        source = 'in_sql_(self, None, "COMMIT")\nself._commit(W)\nDONE'
+        scope = _scope(splitter, point)
+        body = scope.statements(commit, DONE=splitter.lower_rest(point.block.outer, has_queried=True))
         if splitter.isolation.is_serializable:
-            parts["REFUSED"] = splitter.emit_failure(point.block, "serialize", point.node)
-            source = f"if self._is_refused(W):\n    REFUSED\nelse:\n{textwrap.indent(source, '    ')}"
-        body = splitter.emit(f'title_(self, "COMMIT")\n{source}', point.node, **parts)
+            failure = splitter.emit_failure(point.block, "serialize", point.node)
+            body = scope.statements(serializable.fail_if_refused, SERIALIZE=failure, DONE=body)
+        guard += splitter.emit('title_(self, "COMMIT")', point.node)
         return TransactionStep(point.label, (), [*guard, *body], point.node)
     if point.op == "turn":
         guard += splitter.emit('title_(self, "next turn")', point.node)

@@ -3,6 +3,7 @@
 The position of a placeholder determines the kind of part that it accepts:
 
     self.NAME, def NAME, class NAME   an identifier (str)
+    self._NAME_lock, def NAME_id      a part of an identifier (str): an upper-case word between underscores
     VALUE                             an expression, an identifier or an int
     BODY() as a statement             a list of statements
     *ARGUMENTS                        a tuple of identifiers, as parameters or as arguments
@@ -44,10 +45,20 @@ def substitute(
     return _Substitution(parts, origin, is_template).rewrite_list(nodes)
 
 
-def replaceable_identifiers(node: ast.AST) -> set[str]:
-    """Return the identifiers in a syntax tree that are in positions where a placeholder may appear."""
-    fields = _IDENTIFIER_FIELDS | {ast.Name: "id"}
-    return {getattr(child, fields[type(child)]) for child in ast.walk(node) if type(child) in fields} - {None}
+def placeholders(node: ast.AST) -> set[str]:
+    """Return the names of the placeholders in a syntax tree."""
+    names = set[str]()
+    for child in ast.walk(node):
+        if isinstance(child, ast.Name):
+            names.add(child.id)
+        elif type(child) in _IDENTIFIER_FIELDS:
+            names.update(_words(getattr(child, _IDENTIFIER_FIELDS[type(child)]) or ""))
+    return {name for name in names if name.isupper()}
+
+
+def _words(identifier: str) -> list[str]:
+    """Split an identifier into the words that may be placeholders. `MAX_SIZE` is one word, but `_TABLE_VIEW` is not."""
+    return [identifier] if identifier.isupper() and not identifier.startswith("_") else identifier.split("_")
 
 
 class _Substitution:
@@ -85,11 +96,16 @@ class _Substitution:
             for field, value in ast.iter_fields(node)
         }
         name_field = _IDENTIFIER_FIELDS.get(type(node))
-        if name_field is not None and fields[name_field] in self.parts and self.is_template:
-            fields[name_field] = _checked_name(self._checked_part(fields[name_field], str))
+        if name_field is not None and fields[name_field] is not None and self.is_template:
+            fields[name_field] = self._replace_words(fields[name_field])
         if fields.get("body") == []:
             fields["body"] = [self._copy(ast.Pass())]
         return self._copy(node, **fields)
+
+    def _replace_words(self, identifier: str) -> str:
+        words = _words(identifier)
+        filled = [self._checked_part(word, str) if word.isupper() and word in self.parts else word for word in words]
+        return _checked_name("_".join(filled))
 
     def _replace_name(self, node: ast.Name) -> ast.expr:
         part = self.parts[node.id]

@@ -15,11 +15,12 @@ from __future__ import annotations
 import ast
 import copy
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
 from quorate.language.source.parse_cache import find_function_def
-from quorate.language.transform.substitution import Part, TemplateError, replaceable_identifiers, substitute
+from quorate.language.transform.substitution import Part, TemplateError, placeholders, substitute
 
 Block: TypeAlias = Callable[[], None]
 """The annotation of a statement placeholder, which a template body writes as `BODY()`."""
@@ -33,33 +34,24 @@ class Template:
     """
 
     def __init__(self, function: Callable[..., Any]) -> None:
-        self._function = function
+        self._function, self.name = function, function.__name__
 
     def statements(self, where: ast.AST | None = None, /, **parts: Part) -> list[ast.stmt]:
-        if parts.keys() != self._placeholders:
-            missing, unused = sorted(self._placeholders - parts.keys()), sorted(parts.keys() - self._placeholders)
-            raise TemplateError(f"template {self._function.__name__}: missing {missing}, unused {unused}")
-        return substitute(self._body, parts, where)
+        return TemplateScope(where).statements(self, **parts)
 
     def expression(self, where: ast.AST | None = None, /, **parts: Part) -> ast.expr:
         """Instantiate a body that consists of `return <expression>`."""
-        match self.statements(where, **parts):
-            case [ast.Return(ast.expr() as value)]:
-                return value
-        raise TemplateError(f"template {self._function.__name__} is not an expression")
+        return TemplateScope(where).expression(self, **parts)
 
     def function(self, where: ast.AST | None = None, /, **parts: Part) -> ast.FunctionDef:
         """Instantiate a body that consists of one `def`."""
-        match self.statements(where, **parts):
-            case [ast.FunctionDef() as definition]:
-                return definition
-        raise TemplateError(f"template {self._function.__name__} is not a function definition")
+        return TemplateScope(where).function(self, **parts)
 
     @functools.cached_property
-    def _body(self) -> list[ast.stmt]:
+    def body(self) -> list[ast.stmt]:
         tree = find_function_def(self._function)
         if tree is None:
-            raise TemplateError(f"the source of template {self._function.__name__} is not available")
+            raise TemplateError(f"the source of template {self.name} is not available")
         body = copy.deepcopy(tree.body[ast.get_docstring(tree) is not None :])
         for node in (node for statement in body for node in ast.walk(statement)):
             if isinstance(node, ast.arg):
@@ -69,8 +61,41 @@ class Template:
         return body
 
     @functools.cached_property
-    def _placeholders(self) -> set[str]:
-        return {name for statement in self._body for name in replaceable_identifiers(statement) if name.isupper()}
+    def placeholders(self) -> set[str]:
+        return {name for statement in self.body for name in placeholders(statement)}
+
+
+@dataclass(frozen=True)
+class TemplateScope:
+    """A source position and parts that several templates share. A template need not use the `shared` parts.
+
+    The methods are those of `Template`. Their `parts` take precedence over the shared ones.
+    """
+
+    where: ast.AST | None
+    shared: Mapping[str, Part] = field(default_factory=dict)
+
+    def bind(self, **parts: Part) -> TemplateScope:
+        """Return a scope that also shares `parts`."""
+        return TemplateScope(self.where, {**self.shared, **parts})
+
+    def statements(self, code: Template, /, **parts: Part) -> list[ast.stmt]:
+        missing, unused = code.placeholders - parts.keys() - self.shared.keys(), parts.keys() - code.placeholders
+        if missing or unused:
+            raise TemplateError(f"template {code.name}: missing {sorted(missing)}, unused {sorted(unused)}")
+        return substitute(code.body, {**self.shared, **parts}, self.where)
+
+    def expression(self, code: Template, /, **parts: Part) -> ast.expr:
+        match self.statements(code, **parts):
+            case [ast.Return(ast.expr() as value)]:
+                return value
+        raise TemplateError(f"template {code.name} is not an expression")
+
+    def function(self, code: Template, /, **parts: Part) -> ast.FunctionDef:
+        match self.statements(code, **parts):
+            case [ast.FunctionDef() as definition]:
+                return definition
+        raise TemplateError(f"template {code.name} is not a function definition")
 
 
 def template(function: Callable[..., Any]) -> Template:

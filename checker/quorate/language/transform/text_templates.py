@@ -1,4 +1,4 @@
-"""Code templates given as strings, used for short snippets and for SQL statements.
+"""Code templates given as strings, used for short snippets.
 
 They share the substitution of `@template`, but are not checked for missing or unused parts. Prefer `@template`.
 """
@@ -32,13 +32,3 @@ def replace_variables(node: ast.expr, parts: Mapping[str, ast.expr]) -> ast.expr
     """Return a copy of an expression of the model with `parts` in place of its variables."""
     result: ast.expr = substitute([node], parts, is_template=False)[0]
     return result
-
-
-def fill_placeholder_lines(template: str, **parts: str) -> str:
-    """Replace each placeholder line with the given text at the same indentation, or delete it if that is empty."""
-    lines = []
-    for line in template.splitlines():
-        part = parts.get(line.strip())
-        indent = line[: len(line) - len(line.lstrip())]
-        lines += [line] if part is None else [textwrap.indent(part, indent)] if part else []
-    return "".join(f"{line}\n" for line in lines)

@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import ast
 import copy
-from typing import Any
+from collections.abc import Iterable
 
-from quorate.language.database.innodb_indexes import find_index_lookup, table_indexes
+from quorate.language.database.innodb_indexes import IndexLookup, TableIndex, find_index_lookup, table_indexes
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.split_transaction import TransactionSplitter
-from quorate.language.database.statements import innodb_templates
-from quorate.language.database.statements.inserts import INSERT_ROW
-from quorate.language.database.statements.row_locks import CHECK_UNCHANGED
+from quorate.language.database.statements import innodb_templates, templates
 from quorate.language.database.statements.writer import StatementWriter
-from quorate.language.transform.text_templates import Part, fill_placeholder_lines, parse_expr
+from quorate.language.transform.templates import Template
 
 
 class InnodbWriter(StatementWriter):
@@ -22,80 +20,93 @@ class InnodbWriter(StatementWriter):
     def __init__(self, splitter: TransactionSplitter, point: ProgramPoint) -> None:
         super().__init__(splitter, point)
         self.indexes = table_indexes(self.table)
-        self.lookup = find_index_lookup(self.parts["WHERE"], self.indexes)
+        self.lookup = find_index_lookup(self.where, self.indexes)
 
     def uses_snapshot(self) -> bool:
         """Return True only for a nonlocking read, since writes and locking reads see the latest rows."""
         return self.splitter.isolation.has_snapshot and self.query.is_read_only
 
-    def mark_rows(self) -> str:
-        """Return source that puts every row on the work list, since InnoDB selects rows only as it scans them."""
+    def mark_rows(self) -> list[ast.stmt]:
+        """Emit the code that puts every row on the work list, since InnoDB selects rows only as it scans them."""
         if self.query.is_read_only or self.query.op == "create":
-            return "pass"
-        return "for r_ in self.TABLE_id:\n    self._TABLE_todo[W].add(r_)"
+            return []
+        return self.fill(innodb_templates.mark_all_rows)
 
-    @property
-    def wait_for_holder(self) -> str:
-        """Source that blocks the client on the lock holder in `holder_`."""
-        return innodb_templates.WAIT.replace("LABEL", self.point.label)
+    def wait_for_holder(self) -> list[ast.stmt]:
+        """Emit a wait for the lock holder in `holder_`."""
+        return self.wait_for("holder_")
 
-    def check_unchanged(self) -> str:
-        """Return source that fails on a row changed since the snapshot, if the isolation level requires it."""
-        return CHECK_UNCHANGED.replace("ROW", "r_") if self.splitter.isolation.first_updater_wins else ""
+    def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
+        """Emit the code that queues a lock request for a row and blocks the client."""
+        return self.fill(innodb_templates.wait_for_row, ROW=row, WRITES=writes, WAIT=self.wait_for_holder())
 
-    def wait_for_row(self, *, writes: bool) -> str:
-        """Return source that queues a lock request for the current row and blocks the client."""
-        return innodb_templates.WAIT_FOR_ROW.replace("LABEL", self.point.label).replace("WRITES", str(writes))
+    def take_lock(self, *, writes: bool) -> list[ast.stmt]:
+        """Emit an exclusive or a shared lock on the current row."""
+        name = self.table.name
+        return self.emit(f"self._{name}_lock[r_] = W" if writes else f"self._{name}_share[r_].add(W)")
+
+    def skip_row(self) -> list[ast.stmt]:
+        """Emit nothing, because the scan itself takes the row off the work list."""
+        return []
 
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the scan that locks and processes the latest rows one by one."""
-        query, locks_gaps = self.query, self.splitter.isolation.locks_gaps
+        query, lookup, locks_gaps = self.query, self.lookup, self.splitter.isolation.locks_gaps
         writes = query.lock != "share"
-        wait = self.wait_for_row(writes=writes)
-        on_locked = {"nowait": "LOCKED", "skip": "pass"}.get(query.lock or "", wait)
-        if not locks_gaps and query.op == "update" and self.lookup is None:
-            on_locked = fill_placeholder_lines(innodb_templates.SEMI_CONSISTENT_READ, BUSY=wait)
-        lock = "self._TABLE_lock[r_] = W" if writes else "self._TABLE_share[r_].add(W)"
-        holder = innodb_templates.FIND_HOLDER
-        if self.lookup is not None and self.lookup.index.has_key_locks:
-            holder = innodb_templates.FIND_KEY_HOLDER.replace("COLUMN", self.lookup.index.column)
+        wait = self.wait_for_row("r_", writes=writes)
+        on_locked = self.on_locked(wait)
+        if not locks_gaps and query.op == "update" and lookup is None:
+            on_locked = self.fill(innodb_templates.semi_consistent_read, WAIT=wait)
+        lock = self.take_lock(writes=writes)
         # A row found through a unique index stays locked even if the rest of the condition fails.
         keeps_lock = locks_gaps or (
-            self.lookup is not None
-            and self.lookup.index.is_unique
-            and (self.lookup.index.has_key_locks or query.op not in ("update", "delete"))
+            lookup is not None
+            and lookup.index.is_unique
+            and (lookup.index.has_key_locks or query.op not in ("update", "delete"))
         )
-        source = fill_placeholder_lines(
-            innodb_templates.LOCKING_SCAN,
-            HOLDER=holder.replace("WRITES", str(writes)),
-            GAP="self._TABLE_gap_id[W].add(r_)" if locks_gaps and self.lookup is None else "",
-            LOCK=lock if keeps_lock else innodb_templates.LOCK_IF_WAITED.replace("LOCK", lock),
-            LOCK_MATCH="pass" if keeps_lock else lock,
-            BUSY=on_locked,
-            CHANGED=self.check_unchanged(),
+        scan = self.fill(
+            innodb_templates.locking_scan,
+            ENTRY=self.is_scanned(),
+            GAP=self.emit(f"self._{self.table.name}_gap_id[W].add(r_)") if locks_gaps and lookup is None else [],
+            FIND_HOLDER=self.find_holder(writes=writes),
+            ON_LOCKED=on_locked,
+            CHANGED=self.check_unchanged("r_"),
+            LOCK=lock if keeps_lock else self.fill(innodb_templates.lock_if_waited, LOCK=lock),
+            LOCK_MATCH=self.or_pass([] if keeps_lock else lock),
             EFFECT=self.row_effect(),
         )
-        parts: dict[str, Part] = dict(self.new_row()) if query.op == "update" else {}
-        parts["ENTRY"] = ast.Constant(True)
-        if self.lookup is not None:
-            column, test = self.lookup.index.column, self.lookup.comparison
-            [value] = test.comparators
-            entry = innodb_templates.IN_INDEX.replace("TABLE", self.table.name).replace("COLUMN", column)
-            parts["VALUE"] = value
-            parts["ENTRY"] = test if column == "id" else parse_expr(entry, self.node, self.parts | {"VALUE": value})
-            parts["IS_MEANT"] = ast.copy_location(
-                ast.Compare(ast.copy_location(ast.Name("s_", ast.Load()), test), test.ops, [value]), test
-            )
-            if locks_gaps and self.lookup.index.is_unique:
-                source += innodb_templates.LOCK_GAP_IF_ABSENT.replace("COLUMN", column)
-            elif locks_gaps:
-                source = innodb_templates.LOCK_MATCHING_GAPS.replace("COLUMN", column) + source
-        return self.emit(source, **parts)
+        return self.with_gap_locks(scan, lookup) if locks_gaps and lookup is not None else scan
 
-    def row_effect(self) -> str:
-        """Return source for the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
+    def is_scanned(self) -> ast.expr:
+        """Return the condition that the scan visits the current row."""
+        if self.lookup is None:
+            return ast.Constant(True)
+        column, test = self.lookup.index.column, self.lookup.comparison
+        if column == "id":
+            return test
+        return self.scope.expression(innodb_templates.in_index, COLUMN=column, VALUE=test.comparators[0])
+
+    def find_holder(self, *, writes: bool) -> list[ast.stmt]:
+        """Emit the code that sets `holder_` to the client that blocks the scan at the current row, or to None."""
+        if self.lookup is None or not self.lookup.index.has_key_locks:
+            return self.fill(innodb_templates.find_holder, WRITES=writes)
+        column, [value] = self.lookup.index.column, self.lookup.comparison.comparators
+        return self.fill(innodb_templates.find_key_holder, COLUMN=column, VALUE=value, WRITES=writes)
+
+    def with_gap_locks(self, scan: list[ast.stmt], lookup: IndexLookup) -> list[ast.stmt]:
+        """Add the gap locks of an index search to its scan."""
+        test = lookup.comparison
+        value = ast.copy_location(ast.Name("s_", ast.Load()), test)
+        is_meant = ast.copy_location(ast.Compare(value, test.ops, test.comparators), test)
+        scope = self.scope.bind(COLUMN=lookup.index.column, IS_MEANT=is_meant)
+        if lookup.index.is_unique:
+            return scan + scope.statements(innodb_templates.lock_gap_if_absent)
+        return scope.statements(innodb_templates.lock_matching_gaps) + scan
+
+    def row_effect(self) -> list[ast.stmt]:
+        """Emit the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
         if self.query.op == "delete":
-            return f"{self.per_index(innodb_templates.WAIT_FOR_KEY)}\n{self.check_orphans()}\n{super().row_effect()}"
+            return self.wait_for_keys() + self.check_orphans() + super().row_effect()
         return super().row_effect()
 
     def new_values(self) -> dict[str, ast.expr]:
@@ -110,88 +121,102 @@ class InnodbWriter(StatementWriter):
     def emit_insert(self) -> list[ast.stmt]:
         """Emit an INSERT: check that the id and its gap are free, insert the row, then check the other constraints."""
         query = self.query
-        wait = self.wait_for_holder
         is_upsert = query.on_conflict == "update"
-        claim_id = fill_placeholder_lines(
-            innodb_templates.CLAIM_ID.replace("WRITES", str(is_upsert)),
-            WAIT=wait,
-            WAIT_FOR_ROW=self.wait_for_row(writes=is_upsert),
-            LOCK="self._TABLE_lock[r_] = W" if is_upsert else "self._TABLE_share[r_].add(W)",
-            CHANGED=self.check_unchanged(),
+        claim_id = self.fill(
+            innodb_templates.claim_id,
+            WRITES=is_upsert,
+            WAIT=self.wait_for_holder(),
+            WAIT_FOR_ROW=self.wait_for_row("r_", writes=is_upsert),
+            LOCK=self.take_lock(writes=is_upsert),
+            CHANGED=self.check_unchanged("r_"),
             TAKEN=self.on_conflict("r_"),
         )
-        undo = ""
+        undo: list[ast.stmt] = []
         if query.on_conflict:
-            undo, self.splitter.needs_undo = innodb_templates.UNDO_INSERT, True
-        write = fill_placeholder_lines(
-            innodb_templates.INSERT,
-            FREE=claim_id,
-            PUT=INSERT_ROW,
+            undo, self.splitter.needs_undo = self.fill(innodb_templates.undo_insert), True
+        write = self.fill(
+            innodb_templates.insert,
+            NEW=self.new_row(),
+            CLAIM_ID=claim_id,
+            PUT=self.fill(templates.insert_row),
             CLASH=self.check_unique(self.table.unique, undo + self.on_conflict("s_")),
-            REFERRING=self.check_parents(),
-            TOLD=f"title_(self, {', '.join(['r_', *self.write_title()])})",
+            CHECK_PARENTS=self.check_parents(),
+            TITLE=self.insert_title(),
             RESULT=self.insert_result(),
         )
-        source = fill_placeholder_lines(
-            innodb_templates.GIVEN_ID if query.key is not None else innodb_templates.FREE_ID, WRITE=write
-        )
-        key = {} if query.key is None else {"KEY": self.splitter.lower_locals(query.key)}
-        return self.emit(source, IN_SQL=self.emit_sql_hint(), **key, **self.new_row())
+        if query.key is None:
+            return self.fill(innodb_templates.insert_at_free_id, IN_SQL=self.emit_sql_hint(), WRITE=write)
+        key = self.splitter.lower_locals(query.key)
+        return self.fill(innodb_templates.insert_at_given_id, KEY=key, IN_SQL=self.emit_sql_hint(), WRITE=write)
 
-    def upsert(self, row: str) -> str:
-        key_wait = innodb_templates.WAIT_FOR_KEY.replace("IS_NEW", "new_.COLUMN != row_.COLUMN")
-        return fill_placeholder_lines(
-            innodb_templates.UPSERT,
-            WAIT_FOR_ROW=self.wait_for_row(writes=True).replace("row=r_", f"row={row}"),
-            OLD_VALUES=self.per_index(key_wait),
-            CLASH=self.check_unique(self.table.unique, "UNIQUE") if row == "r_" else "",
-            REFERRING=self.check_parents(),
-        )
-
-    def value_changes(self, column: str) -> str:
-        """Return source for the condition that the statement changes the value of `column`."""
-        return f"new_.{column} != row_.{column}" if self.query.op == "update" else "True"
-
-    def per_index(self, template: str) -> str:
-        """Instantiate a template for each index whose entry the statement changes."""
-        is_delete = self.query.op == "delete"
-        return "".join(
-            fill_placeholder_lines(
-                template.replace("IS_NEW", self.value_changes(index.column)), WAIT=self.wait_for_holder
-            ).replace("COLUMN", index.column)
-            for index in self.indexes
-            if (is_delete or index.column in self.query.values)
-            and (index.has_key_locks or "key_holder" not in template)
+    def upsert(self, row: str) -> list[ast.stmt]:
+        return self.fill(
+            innodb_templates.upsert,
+            ROW=row,
+            WAIT_FOR_ROW=self.wait_for_row(row, writes=True),
+            MERGED=self.merged_row(),
+            WAIT_FOR_KEYS=self.wait_for_keys(),
+            CLASH=self.check_unique(self.table.unique) if row == "r_" else [],
+            CHECK_PARENTS=self.check_parents(),
         )
 
-    def check_unique(self, constraints: Any, on_duplicate: str) -> str:
-        """Return the unique checks, preceded in an UPDATE by waits for locks on the old key values."""
-        waits = self.per_index(innodb_templates.WAIT_FOR_KEY) if self.query.op == "update" else ""
+    def changed_indexes(self) -> list[TableIndex]:
+        """Return the indexes whose entries the statement may change."""
+        return [index for index in self.indexes if self.query.op == "delete" or index.column in self.query.values]
+
+    def value_changes(self, column: str, *, has_old_row: bool) -> ast.expr:
+        """Return the condition that the statement changes `column`. If `has_old_row`, it overwrites `row_`."""
+        return self.expr(f"new_.{column} != row_.{column}" if has_old_row else "True")
+
+    def wait_for_keys(self) -> list[ast.stmt]:
+        """Emit waits for locks on the unique keys that the statement removes from the current row."""
+        indexes = [index for index in self.changed_indexes() if index.has_key_locks]
+        return self.per_index(innodb_templates.wait_for_key, indexes, has_old_row=self.query.op != "delete")
+
+    def per_index(self, wait: Template, indexes: list[TableIndex], *, has_old_row: bool) -> list[ast.stmt]:
+        code: list[ast.stmt] = []
+        for index in indexes:
+            is_new = self.value_changes(index.column, has_old_row=has_old_row)
+            code += self.fill(wait, COLUMN=index.column, IS_NEW=is_new, WAIT=self.wait_for_holder())
+        return code
+
+    def check_unique(
+        self, constraints: Iterable[tuple[str, ...]], on_duplicate: list[ast.stmt] | None = None
+    ) -> list[ast.stmt]:
+        """Emit the unique checks, preceded in an UPDATE by waits for locks on the old key values."""
+        waits = self.wait_for_keys() if self.query.op == "update" else []
         return waits + super().check_unique(constraints, on_duplicate)
 
-    def unique_template(self, columns: tuple[str, ...]) -> str:
+    def check_key(self, columns: tuple[str, ...], on_duplicate: list[ast.stmt]) -> list[ast.stmt]:
         [column, *others] = columns
-        key = "" if others else innodb_templates.LOCK_DUPLICATE.replace("COLUMN", column)
-        return fill_placeholder_lines(
-            fill_placeholder_lines(innodb_templates.UNIQUE_CHECK, KEY=key), WAIT=self.wait_for_holder
+        return self.fill(
+            innodb_templates.unique_check,
+            WAIT=self.wait_for_holder(),
+            LOCK_KEY=[]
+            if others
+            else self.fill(innodb_templates.lock_duplicate, COLUMN=column, WAIT=self.wait_for_holder()),
+            TAKEN=on_duplicate,
+            **self.key_tests(columns),
         )
 
-    def check_parents(self) -> str:
-        """Return source that checks and locks the referenced rows, and waits for gap locks on the new values."""
-        checks = []
-        version_check = self.check_unchanged().replace("TABLE", "PARENT").replace("r_", "p_")
-        for column, parent in self.splitter.references.parents(self.table.name):
-            if column in self.query.values:
-                source = fill_placeholder_lines(
-                    innodb_templates.LOCK_PARENT.replace("IS_NEW", self.value_changes(column)),
-                    CHANGED=version_check,
-                    WAIT=self.wait_for_holder,
-                )
-                checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
-        return "\n".join([*checks, self.per_index(innodb_templates.WAIT_FOR_GAP)])
+    def check_parents(self) -> list[ast.stmt]:
+        """Emit the code that checks and locks the referenced rows, and waits for gap locks on the new values."""
+        is_update = self.query.op == "update"
+        gap_waits = self.per_index(innodb_templates.wait_for_gap, self.changed_indexes(), has_old_row=is_update)
+        return super().check_parents() + gap_waits
 
-    def orphan_template(self) -> str:
-        return fill_placeholder_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
+    def check_parent(self, column: str, parent: str) -> list[ast.stmt]:
+        return self.fill(
+            innodb_templates.lock_parent,
+            PARENT=parent,
+            COLUMN=column,
+            IS_NEW=self.value_changes(column, has_old_row=self.query.op == "update"),
+            CHANGED=self.check_unchanged("p_", parent),
+            WAIT=self.wait_for_holder(),
+        )
+
+    def check_child(self, child: str, column: str) -> list[ast.stmt]:
+        return self.fill(innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder())
 
 
 class _AssignmentInliner(ast.NodeTransformer):

@@ -8,119 +8,96 @@ from __future__ import annotations
 
 import ast
 
-from quorate.language.database.foreign_keys import CHECK_ORPHANS, CHECK_PARENT, IF_SHARED, LOCK_PARENT, WAIT_FOR_SHARE
+from quorate.language.database import foreign_keys
 from quorate.language.database.query_parser import ADVISORY_TABLE
-from quorate.language.database.statements.templates import BaseStatementWriter
-from quorate.language.transform.text_templates import fill_placeholder_lines
-
-LOCK_LOOP = """
-for r_ in self.TABLE_id:
-    if r_ in self._TABLE_todo[W]:
-        CHANGED
-        if self._TABLE_lock[r_] is not None and self._TABLE_lock[r_] != W:
-            BUSY
-        else:
-            row_ = self._TABLE_seen(W, r_)
-            if row_ is not None:
-                self._TABLE_lock[r_] = W
-                if WHERE:
-                    EFFECT
-            self._TABLE_todo[W].discard(r_)
-"""
-CHECK_UNCHANGED = """
-if self._TABLE_old[W][ROW] is not None and not (self._TABLE_lock[ROW] == W and self._TABLE_new[ROW] is not None):
-    SERIALIZE
-"""
-WRITE_ROW = """
-fresh_ = self._TABLE_new[r_] is not None and self._TABLE_new[r_].fresh
-self._TABLE_new[r_] = self._TABLE_change(row=new_, fresh=fresh_GONE)
-"""
+from quorate.language.database.statements import templates
+from quorate.language.database.statements.base import BaseStatementWriter
 
 
 class LockingWriter(BaseStatementWriter):
     """Code generation for a statement that locks its rows one by one."""
 
-    def row_effect(self) -> str:
-        """Return source for the statement's effect on a row that matches and is locked."""
+    def row_effect(self) -> list[ast.stmt]:
+        """Emit the statement's effect on a row that matches and is locked."""
         op = self.query.op
-        count = f"{self.result} += 1" if self.result else "pass"
         if op == "update":
             unique = [key for key in self.table.unique if {*key} & {*self.query.values}]
-            changes = ", ".join(self.write_title())
-            write = f"new_ = NEW\n{self.check_unique(unique, 'UNIQUE')}\n{self.check_parents()}\n{WRITE_ROW}"
-            return f"{write}\n{count}\nfound_ = True\ntitle_(self, {changes})"
+            checks = self.emit("new_ = NEW", NEW=self.new_row()) + self.check_unique(unique) + self.check_parents()
+            return checks + self.write_row("new_", self.write_title())
         if op == "delete":
-            return f"{WRITE_ROW.replace('row=new_', 'row=None')}\n{count}\nfound_ = True\ntitle_(self, r_)"
+            return self.write_row("None", ["r_"])
         if op in ("first", "get", "exists"):
-            result = "True" if op == "exists" else self.result_row()
-            store = f"{self.result} = {result}" if self.result else "pass"
-            title = f'found_ = True\ntitle_(self, "→", {self.result_title("row_")})'
-            if self.table.name == ADVISORY_TABLE:
-                title = "found_ = True\ntitle_(self, r_)"
-            return f"{store}\n{title}\nself._TABLE_todo[W] = set()\nbreak"
-        return self.collect_row() if op == "rows" else count
+            store = self.store_result("True" if op == "exists" else self.result_row())
+            is_advisory = self.table.name == ADVISORY_TABLE
+            report = self.emit("found_ = True", "title_(self, r_)") if is_advisory else self.report_row()
+            return store + report + self.emit(f"self._{self.table.name}_todo[W] = set()", "break")
+        return self.collect_row() if op == "rows" else self.count_row()
+
+    def write_row(self, content: str, title: list[str]) -> list[ast.stmt]:
+        """Emit the code that replaces the current row with `content`, counts it and titles the step."""
+        write = self.fill(templates.write_row, CONTENT=self.expr(content))
+        return write + self.count_row() + self.emit("found_ = True", f"title_(self, {', '.join(title)})")
 
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the loop that locks and processes the rows that matched when the statement began."""
-        on_locked = {"nowait": "LOCKED", "skip": "self._TABLE_todo[W].discard(r_)"}.get(
-            self.query.lock or "", self.wait_source("r_")
+        prepare, strong = self.lock_strength()
+        set_strength = [] if strong is None else self.fill(foreign_keys.set_strength, STRONG=strong)
+        on_free = self.fill(templates.lock_row, SET_STRENGTH=set_strength, EFFECT=self.row_effect())
+        if strong:
+            on_shared = self.on_locked(self.wait_for_share("r_"))
+            on_free = self.fill(foreign_keys.unless_shared, STRONG=strong, ON_SHARED=on_shared, ON_FREE=on_free)
+        loop = self.fill(
+            templates.lock_loop,
+            PREPARE=self.or_pass(self.check_unchanged("r_")) + prepare,
+            ON_LOCKED=self.on_locked(self.wait_for_lock("r_")),
+            ON_FREE=on_free,
         )
-        check = CHECK_UNCHANGED.replace("ROW", "r_") if self.splitter.isolation.first_updater_wins else "pass"
-        source = fill_placeholder_lines(
-            self.lock_loop(on_locked), CHANGED=check, BUSY=on_locked, EFFECT=self.row_effect()
-        )
-        orphans = self.check_orphans() if self.query.op == "delete" else ""
-        return self.emit(f"found_ = False\n{source}\n{orphans}", **self.new_row() if self.query.op == "update" else {})
+        return self.emit("found_ = False") + loop + (self.check_orphans() if self.query.op == "delete" else [])
 
-    def lock_loop(self, on_locked: str) -> str:
-        """Return the locking loop's template. In a referenced table, exclusive locks also wait for key share locks."""
+    def on_locked(self, wait: list[ast.stmt]) -> list[ast.stmt]:
+        """Emit the response to a conflicting lock: fail with NOWAIT, skip the row with SKIP LOCKED, or else `wait`."""
+        if self.query.lock == "nowait":
+            return self.failures["locked"]
+        return self.skip_row() if self.query.lock == "skip" else wait
+
+    def skip_row(self) -> list[ast.stmt]:
+        return self.emit(f"self._{self.table.name}_todo[W].discard(r_)")
+
+    def lock_strength(self) -> tuple[list[ast.stmt], bool | str | None]:
+        """Return preparatory code, and whether the lock on a row conflicts with key share locks.
+
+        The answer is a constant, the variable that the code sets, or None if no foreign key references the table.
+        """
         if not self.splitter.references.is_referenced(self.table.name):
-            return LOCK_LOOP
-        strong, prelude = "True", ""
-        if self.query.op == "update":
-            keys = {column for key in self.table.unique for column in key} & {*self.query.values}
-            changes = " or ".join(f"new_.{column} != row_.{column}" for column in sorted(keys))
-            strong = "strong_" if keys else "False"
-            if keys:
-                prelude = f"""
-        strong_ = False
-        row_ = self._TABLE_seen(W, r_)
-        if row_ is not None:
-            new_ = NEW
-            strong_ = {changes}
-"""
-        on_shared = (
-            WAIT_FOR_SHARE.replace("LABEL", self.point.label) if on_locked == self.wait_source("r_") else on_locked
-        )
-        branch = (
-            fill_placeholder_lines(IF_SHARED.replace("STRONG", strong), BUSY_SHARED=on_shared)
-            if strong != "False"
-            else ""
-        )
-        lock = "                self._TABLE_lock[r_] = W\n"
-        exclusive = f"{lock}                self._TABLE_strong[r_] = self._TABLE_strong[r_] or {strong}\n"
-        lock_test = "        if self._TABLE_lock[r_] is not None and"
-        loop = LOCK_LOOP.replace("        else:\n", f"{branch.strip(chr(10))}\n        else:\n", 1).replace(
-            lock, exclusive
-        )
-        return loop.replace(lock_test, f"{prelude.strip(chr(10))}\n{lock_test}")
+            return [], None
+        if self.query.op != "update":
+            return [], True
+        keys = {column for key in self.table.unique for column in key} & {*self.query.values}
+        if not keys:
+            return [], False
+        changes = self.expr(" or ".join(f"new_.{column} != row_.{column}" for column in sorted(keys)))
+        return self.fill(foreign_keys.detect_key_change, NEW=self.new_row(), CHANGES_KEY=changes), "strong_"
 
-    def check_parents(self) -> str:
-        """Return source that checks that the rows referenced by a written row exist, and locks them."""
-        checks = []
-        for column, parent in self.splitter.references.parents(self.table.name):
-            if column in self.query.values:
-                version_check = CHECK_PARENT if self.splitter.isolation.first_updater_wins else "pass"
-                source = fill_placeholder_lines(
-                    LOCK_PARENT, WAIT=self.wait_source("p_", "PARENT"), DELETED=version_check
-                )
-                checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
-        return "\n".join(checks)
+    def wait_for_share(self, row: str) -> list[ast.stmt]:
+        """Emit a wait for any other client that has a key share lock on a row."""
+        return self.fill(foreign_keys.wait_for_share, ROW=row, WAIT=self.wait_for("v_"))
 
-    def orphan_template(self) -> str:
-        return fill_placeholder_lines(CHECK_ORPHANS, WAIT=self.wait_source("c_", "CHILD"))
+    def check_parents(self) -> list[ast.stmt]:
+        """Emit the code that checks that the rows referenced by a written row exist, and locks them."""
+        parents = self.splitter.references.parents(self.table.name)
+        written = [(column, parent) for column, parent in parents if column in self.query.values]
+        return [node for column, parent in written for node in self.check_parent(column, parent)]
 
-    def check_orphans(self) -> str:
-        """Return source that fails if a child row references a deleted row."""
-        source, children = self.orphan_template(), self.splitter.references.children(self.table.name)
-        return "\n".join(source.replace("CHILD", child).replace("COLUMN", column) for child, column in children)
+    def check_parent(self, column: str, parent: str) -> list[ast.stmt]:
+        checks_version = self.splitter.isolation.first_updater_wins
+        deleted = self.or_pass(self.fill(foreign_keys.check_parent, PARENT=parent) if checks_version else [])
+        wait = self.wait_for_lock("p_", parent)
+        return self.fill(foreign_keys.lock_parent, PARENT=parent, COLUMN=column, WAIT=wait, DELETED=deleted)
+
+    def check_orphans(self) -> list[ast.stmt]:
+        """Emit a failure if a child row references a deleted row."""
+        children = self.splitter.references.children(self.table.name)
+        return [node for child, column in children for node in self.check_child(child, column)]
+
+    def check_child(self, child: str, column: str) -> list[ast.stmt]:
+        return self.fill(foreign_keys.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_lock("c_", child))
