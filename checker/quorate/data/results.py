@@ -154,12 +154,16 @@ class Covered:
 @dataclass(frozen=True)
 class Growth:
     """The growth of one variable with search depth. At each of the 1-based BFS `depths`, a sample of `states` states
-    had `values` distinct values of the variable."""
+    had `values` distinct values of the variable. `label` is its name in reports."""
 
     variable: str
     depths: tuple[int, ...]
     values: tuple[int, ...]
     states: tuple[int, ...]
+    label: str = field(default="", compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "label", self.label or self.variable)
 
 
 @dataclass(frozen=True)
@@ -385,6 +389,7 @@ class ProofResult(Renderable):
     `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has examples of
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
     only `check` decides. A failing step that a search finds is a violation, and the last of `properties`.
+    `step_labels` has the name that reports use for each action that is a step of a database transaction.
     """
 
     model: str
@@ -405,6 +410,7 @@ class ProofResult(Renderable):
     bounds: tuple[ProofBound, ...] = ()
     possible_failures: tuple[PossibleFailure, ...] = ()
     skipped: tuple[SkippedProperty, ...] = ()
+    step_labels: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -67,6 +67,7 @@ class Fault:
     `kind` is "range", "index", "key", "division", "empty", "capacity", "none", "shift", "overflow", "assert", or
     "forbidden" for an implementation step that the model does not allow. `message` describes the error and its fix.
     `values` pairs each expression that the failing statement reads with its value. `title` is the step's title so far.
+    `transaction` names the method if the action is a step of a database transaction.
     """
 
     kind: str
@@ -76,6 +77,7 @@ class Fault:
     span: Span | None = None
     values: tuple[tuple[str, str], ...] = ()
     title: str = ""
+    transaction: str = ""
 
 
 @dataclass(frozen=True)
@@ -144,7 +146,9 @@ class Trace(Renderable, Sequence["Step"]):
         if fault is None:
             return None
         node = next((value for value in fault.arguments.values() if value in self.lanes), None)
-        return StepData(fault.action, fault.arguments, self.steps[-1].state, node=node, title=fault.title)
+        return StepData(
+            fault.action, fault.arguments, self.steps[-1].state, node=node, title=fault.title or fault.transaction
+        )
 
     def returns(self) -> bool:
         """Return True if the trace is a lasso whose last step leads back to the first state of its loop."""

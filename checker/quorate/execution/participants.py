@@ -7,6 +7,7 @@ indexed by it) is not a participant.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from quorate.data.trace import Fault, StepData, Trace
@@ -15,6 +16,7 @@ from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
 from quorate.language.display_hints import hidden_variables
+from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.state import Transition, value_to_data
@@ -61,7 +63,7 @@ class Participants:
             failure="duplication" if failure == "repeat" else failure,
             is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=step.title,
+            title=step.title or step_labels(self._model).get(step.action, ""),
         )
 
     def trace(
@@ -79,6 +81,8 @@ class Participants:
         steps = StepData(None, {}, run.start.to_data()), *converted
         model, parameters = type(self._model).__name__, self._model.parameter_values
         hidden = hidden_variables(self._model)
+        if fault is not None and (method := transaction_of(self._model, fault.action)):
+            fault = replace(fault, transaction=method)
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
         return with_property_info(with_explanation(trace, reason), self._model)
 

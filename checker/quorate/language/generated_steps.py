@@ -22,10 +22,27 @@ def transaction_of(model: Any, action: str) -> str | None:
     return steps[action][0] if action in steps else None
 
 
+def step_labels(model: Any) -> dict[str, str]:
+    """Return the name that reports use for each step of a transaction, by action name."""
+    return getattr(model, "_step_labels", None) or {}
+
+
 def step_label(model: Any, action: str) -> str:
     """Return an action's name for reports. A transaction's step is named by its source: `line 19 in switch`."""
-    labels: dict[str, str] = getattr(model, "_step_labels", None) or {}
-    return labels.get(action, action)
+    return step_labels(model).get(action, action)
+
+
+def variable_label(model: Any, name: str) -> str:
+    """Return a variable's name for reports, which describes a variable that the database generated."""
+    methods = {transaction_of(model, action) for action in step_labels(model)}
+    if not methods or not name.startswith("_"):
+        return name
+    if name == "_doing":
+        return "the position in each transaction"
+    owner = max((method for method in methods if method and name.startswith(f"_{method}_")), key=len, default=None)
+    if owner is not None:
+        return f"{name.removeprefix(f'_{owner}_').strip('_')} in {owner}"
+    return f"server state ({name.replace('_', ' ').strip()})"
 
 
 def _has_no_wait_cycle(self: Any) -> bool:

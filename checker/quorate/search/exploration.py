@@ -16,6 +16,7 @@ from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
 from quorate.language.generated_steps import with_lock_cycle_check
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.explosion_diagnosis import describe_busiest_action, describe_widest_variable
@@ -145,8 +146,10 @@ class ProgressAnnotator:
 
     INTERVAL_SECONDS = 5.0
 
-    def __init__(self, search: ExploredSpace, on_progress: Callable[[Progress], None]) -> None:
-        self.search, self.on_progress = search, on_progress
+    def __init__(
+        self, search: ExploredSpace, on_progress: Callable[[Progress], None], model: Model | None = None
+    ) -> None:
+        self.search, self.on_progress, self.model = search, on_progress, model
         self.next_update = self.INTERVAL_SECONDS
         self.widest: str | None = None
         self.busiest: str | None = None
@@ -154,5 +157,6 @@ class ProgressAnnotator:
     def __call__(self, progress: Progress) -> None:
         if progress.seconds >= self.next_update:
             self.next_update = progress.seconds + self.INTERVAL_SECONDS
-            self.widest, self.busiest = describe_widest_variable(self.search), describe_busiest_action(self.search)
+            self.widest = describe_widest_variable(self.search, self.model)
+            self.busiest = describe_busiest_action(self.search, self.model)
         self.on_progress(replace(progress, widest=self.widest, busiest=self.busiest))

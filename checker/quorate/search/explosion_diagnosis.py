@@ -11,6 +11,8 @@ from collections.abc import Iterable, Sequence
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.layout import WORD, occupied_bits
 from quorate.data.results import Growth
+from quorate.language.generated_steps import step_label, variable_label
+from quorate.language.model import Model
 from quorate.search.results import ExploredSpace
 
 STATES_PER_SAMPLE = 1_000
@@ -34,20 +36,22 @@ def variable_growth(search: ExploredSpace) -> tuple[Growth, ...]:
     return tuple(sorted(rows, key=lambda row: -max(row.values)))
 
 
-def describe_widest_variable(search: ExploredSpace) -> str:
+def describe_widest_variable(search: ExploredSpace, model: Model | None = None) -> str:
     """Describe the variable with the most distinct values in a sample of the last BFS level."""
     sample = _sample_as_ints(search, -1)
     widest = max(_count_distinct_values(search, sample), key=lambda item: item[1])
-    return f"{widest[0]} takes {widest[1]:,} values in {len(sample):,} sampled states"
+    return f"{variable_label(model, widest[0])} takes {widest[1]:,} values in {len(sample):,} sampled states"
 
 
-def describe_busiest_action(search: ExploredSpace) -> str | None:
+def describe_busiest_action(search: ExploredSpace, model: Model | None = None) -> str | None:
     actions = search.kernel.system.actions
     steps = dict.fromkeys((action.name for action in actions), 0)
     for action, count in zip(actions, search.step_counts, strict=True):
         steps[action.name] += count
     total, name = sum(steps.values()), max(steps, key=lambda name: steps[name], default=None)
-    return f"{name} took {steps[name]:,} of the steps ({steps[name] / total:.0%})" if name and total else None
+    if not name or not total:
+        return None
+    return f"{step_label(model, name)} took {steps[name]:,} of the steps ({steps[name] / total:.0%})"
 
 
 def unchanged_variables(search: ExploredSpace) -> tuple[str, ...]:

@@ -57,7 +57,7 @@ from quorate.data.verdict import (
     worst_verdict,
 )
 from quorate.language.display_hints import hidden_variables
-from quorate.language.generated_steps import NO_LOCK_CYCLE, UNCAUGHT, step_label
+from quorate.language.generated_steps import NO_LOCK_CYCLE, UNCAUGHT, step_label, variable_label
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -104,6 +104,7 @@ class CheckResultBuilder:
         ordered = [result.verdict for _, result in sorted(zip(is_ltl, results, strict=True), key=lambda pair: pair[0])]
         verdicts = (*ordered, self._default_verdict() if results else self._verdict_without_properties())
         seconds = replace(seconds, liveness=self.liveness_seconds)
+        growth = variable_growth(search) if self.ended_early else ()
         return CheckResult(
             model=type(self.model).__name__,
             parameters=self.model.parameter_values,
@@ -122,7 +123,7 @@ class CheckResultBuilder:
             properties=PropertyResults(results),
             cuts=self.cuts,
             suspicions=tuple(self._coverage_warnings()),
-            growth=variable_growth(search) if self.ended_early else (),
+            growth=tuple(replace(row, label=variable_label(self.model, row.variable)) for row in growth),
             coverage=self._condition_coverage,
             unchanged=self._unchanged_variables,
             blocked=() if any(stats.generated) or self.ended_early else self._explain_blocked_actions(),

@@ -147,6 +147,7 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
         },
         "values": dict(fault.values),
         **({"title": fault.title} if fault.title else {}),
+        **({"transaction": fault.transaction} if fault.transaction else {}),
     }
 
 
@@ -162,6 +163,7 @@ def fault_from_data(data: Mapping[str, Any]) -> Fault:
         span=None
         if span is None
         else Span(read_field(span, "path", str), *(read_field(span, name, int) for name in span_keys)),
+        transaction=read_field(data, "transaction", str, optional=True) or "",
         values=_require_string_values(read_field(data, "values", dict)),
         title=read_field(data, "title", str, optional=True) or "",
     )
@@ -275,7 +277,7 @@ def trace_file_stem(trace: Trace) -> str:
     """Return the file name of a trace without a suffix: the property, or the action and the kind of its fault. A
     counterexample to induction gets "-induction" appended, to distinguish it from a violation of that property."""
     if trace.fault is not None:
-        return sanitize_file_name(f"{trace.fault.action}-{trace.fault.kind}")
+        return sanitize_file_name(f"{trace.fault.transaction or trace.fault.action}-{trace.fault.kind}")
     if trace.kind == "induction" and trace.property:
         return sanitize_file_name(f"{trace.property}-induction")
     return sanitize_file_name(trace.property or trace.kind)

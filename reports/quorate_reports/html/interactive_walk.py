@@ -17,6 +17,7 @@ from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.property_read_set import variables_read
 from quorate.language.display_hints import hidden_variables
+from quorate.language.generated_steps import step_label, step_labels
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
 from quorate_reports.text.steps import format_assignment
@@ -119,7 +120,9 @@ class ModelExplorer:
     def next(self, path: ChoicePath, state: State) -> NextStepMenu:
         """Return the outgoing steps and disabled actions of `state`, the state at the end of `path`. Idle and pruned
         steps sort last."""
-        blocked = [self._explain_blocked(state, action.name) for action in self.model.actions if action.kind != "init"]
+        # A transaction's step is disabled only because its client is elsewhere, or waits for a lock.
+        names = [a.name for a in self.model.actions if a.kind != "init" and a.name not in step_labels(self.model)]
+        blocked = [self._explain_blocked(state, name) for name in names]
         choices = sorted(self._step_choices(path, state), key=lambda step: (step.cut is not None, step.is_idle))
         return NextStepMenu(tuple(choices), tuple(action for action in blocked if action.reasons))
 
@@ -127,7 +130,7 @@ class ModelExplorer:
         before = state.to_data()
         hidden = hidden_variables(self.model)
         for index, step in enumerate(self.transitions(state)):
-            call = format_short_call(step.action, _arguments_to_data(step))
+            call = format_short_call(step_label(self.model, step.action), _arguments_to_data(step))
             if step.state is not None:
                 call = format_step(self._participants.step_data(step)) if step.title else call
                 visible = [diff for diff in diff_states(before, step.state.to_data()) if diff.variable not in hidden]

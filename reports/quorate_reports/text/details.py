@@ -9,6 +9,7 @@ from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.coverage import write_coverage_table
 from quorate_reports.text.properties import group_properties, vacuity_hint, verdict_label
+from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
@@ -28,6 +29,7 @@ MIN_Z3_WAIT = 0.1
 
 
 def write_details(page: TextPage, result: CheckResult, *, reproduce: str) -> None:
+    result = with_step_labels(result, action_labels(result))
     write_statistics(page, result)
     _write_property_table(page, result)
     _write_action_table(page, result)
@@ -192,7 +194,7 @@ def _write_growth_table(page: TextPage, result: CheckResult) -> None:
     page.blank()
     levels = result.growth[0]
     header = ["values at depth", *(f"{depth:,}" for depth in levels.depths)]
-    rows: list[list[Segment]] = [[printable(g.variable), *(f"{n:,}" for n in g.values)] for g in result.growth]
+    rows: list[list[Segment]] = [[printable(g.label), *(f"{n:,}" for n in g.values)] for g in result.growth]
     rows.append([("states sampled", DIM), *((f"{n:,}", DIM) for n in levels.states)])
     page.table(header, rows, indent=2, align="l" + "r" * len(levels.depths))
     busiest = max(result.actions, key=lambda action: action.generated, default=None)

@@ -20,6 +20,7 @@ from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved,
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
 from quorate_reports.text.scope import format_statistics, scope_lines
+from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.trace import write_trace_headline, write_violation
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
@@ -59,6 +60,7 @@ def write_check_report(
     verbose: bool = False,
 ) -> None:
     """Write the report of a check, ending with suggested commands. `verbose` disables docstring truncation."""
+    result = with_step_labels(result, action_labels(result))
     write_headline(page, result)
     traces = counterexamples(result)
     if traces:

@@ -148,7 +148,7 @@ def trace_headline(trace: Trace) -> str:
         if trace.fault.kind == "forbidden":
             return f"{printable(trace.fault.action)} is forbidden at step {steps + 1}"
         detail = "an assertion in " if trace.fault.kind == "assert" else ""
-        return f"{detail}{printable(trace.fault.action)} fails at step {steps + 1}"
+        return f"{detail}{printable(trace.fault.transaction or trace.fault.action)} fails at step {steps + 1}"
     if trace.loop is not None:
         if trace.kind == "run":
             return "a run that loops forever" if trace.returns() else f"a run that ends {after}"
@@ -228,7 +228,7 @@ def failure_label(trace: Trace) -> str:
 
 def _fault_label(fault: Fault) -> str:
     """Return a short phrase for a runtime error in a step: `an assertion in vote fails`."""
-    action = printable(fault.action)
+    action = printable(fault.transaction or fault.action)
     if fault.kind == "forbidden":
         return f"{action} is forbidden"
     return f"an assertion in {action} fails" if fault.kind == "assert" else f"{action} fails ({printable(fault.kind)})"

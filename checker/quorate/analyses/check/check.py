@@ -141,7 +141,7 @@ def _run_check(build: ModelBuild, properties: Sequence[str] | None, options: Sea
             stack.callback(prover.close)
             search.on_long_search = prover.start
         if options.on_progress is not None:
-            search.on_progress = ProgressAnnotator(search, options.on_progress)
+            search.on_progress = ProgressAnnotator(search, options.on_progress, build.model)
         result, search = engine.result(), engine.search
         if prover is not None and options.z3_time is not None:
             timeout = 0.0 if isinstance(result.verdict, Violated) else options.z3_time

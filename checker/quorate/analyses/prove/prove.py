@@ -23,6 +23,7 @@ from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
+from quorate.analyses.prove.parameterized.query_solver import TRANSACTION_REFUSAL
 from quorate.analyses.prove.parameterized.small_instance_check import (
     MAX_INSTANCE_STATES,
     cross_check_proof,
@@ -35,7 +36,7 @@ from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failur
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.never_enabled import is_disabled_by_constant
-from quorate.data.errors import LoadError, ParameterError, did_you_mean
+from quorate.data.errors import LoadError, ParameterError, did_you_mean, join_names
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
     ActionsProvedDead,
@@ -51,6 +52,7 @@ from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, 
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
+from quorate.language.generated_steps import step_labels
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
@@ -133,7 +135,9 @@ def prove(
         )  # fmt: skip
         attempt = partial(session.attempt_proof, build, unbounded, for_any, explore_time)
         best, inference = attempt(), None
-        if lemma_time > 0:
+        # No lemma leads to a required parameterized proof if a transaction cannot be encoded.
+        is_hopeless = bool(unbounded) and any(TRANSACTION_REFUSAL in item.message for item in best.general.unsupported)
+        if lemma_time > 0 and not is_hopeless:
             inference = session.infer_lemmas(build, best, lemma_time)
             if inference is not None and inference.lemmas:
                 session.candidates = [*candidates, *inference.lemmas]
@@ -152,13 +156,18 @@ def prove(
     inferred = tuple(lemma for lemma in inferred if lemma.name in used)
     if use_cache:
         cache_proofs(best.build, proofs, inferred)
+    result = best.to_result(goals)
+    if is_hopeless:
+        hint = f"Give {join_names(unbounded)} a value to prove the properties for that instance."
+        result = dataclasses.replace(result, refused=tuple(dataclasses.replace(d, hint=hint) for d in result.refused))
     return dataclasses.replace(
-        best.to_result(goals),
+        result,
         seconds=time.perf_counter() - started,
         is_smallest=best.build is not build,
         found=inferred,
         why_no_lemmas=None if inference is None else inference.failure,
         skipped=skipped,
+        step_labels=step_labels(model),
     )
 
 
@@ -248,6 +257,9 @@ class ProofSession:
     ) -> ProofAttempt:
         """Try a parameterized proof, then check the remaining goals on the smallest failing instance or on `build`."""
         general = self.prove_parameterized(build, required, optional) if self.goals else ParameterizedResult()
+        for message in dict.fromkeys(item.message for item in general.unsupported):
+            if TRANSACTION_REFUSAL in message:
+                self.log(message)
         by_name = {result.name: result for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in by_name]
         verdict = _parameterized_verdict(general, build, self.stopped)

@@ -51,6 +51,8 @@ class StateEdge:
     steps: int = 1
     flags: frozenset[str] = frozenset()
     violates: tuple[str, ...] = ()
+    label: str = ""
+    """The name to display instead of `action`, for a step of a database transaction."""
 
 
 @dataclass(frozen=True, repr=False)

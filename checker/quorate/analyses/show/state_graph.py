@@ -8,11 +8,12 @@ from pathlib import Path
 
 from quorate.analyses.show.graph_annotations import GraphAnnotations
 from quorate.analyses.show.nodes_and_edges import build_grouped_graph, build_ungrouped_graph
-from quorate.analyses.show.results import StateGraph
+from quorate.analyses.show.results import StateEdge, StateGraph
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.trace import Trace
 from quorate.execution.state_expression import StateExpression
 from quorate.language.display_hints import hidden_variables
+from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 
@@ -61,7 +62,7 @@ def state_graph(
         model=type(model).__name__,
         parameters=model.parameter_values,
         nodes=nodes,
-        edges=edges,
+        edges=_label_edges(model, edges),
         group_by=tuple(group_by),
         lassos=tuple(dict.fromkeys(annotations.lassos)),
         around=None if around is None else around.property or around.kind,
@@ -83,8 +84,15 @@ def failure_graph(model: Model, trace: Trace) -> StateGraph:
         annotations = _explore_around(search, trace, radius)
     nodes, edges = build_ungrouped_graph(annotations)
     lassos, around = tuple(dict.fromkeys(annotations.lassos)), trace.property or trace.kind
-    graph = StateGraph(trace.model, trace.parameters, nodes, edges, lassos=lassos, around=around, radius=radius)
+    graph = StateGraph(
+        trace.model, trace.parameters, nodes, _label_edges(model, edges), lassos=lassos, around=around, radius=radius
+    )
     return replace(graph, hidden=trace.hidden)
+
+
+def _label_edges(model: Model, edges: tuple[StateEdge, ...]) -> tuple[StateEdge, ...]:
+    labels = step_labels(model)
+    return tuple(replace(edge, label=labels[edge.action]) if edge.action in labels else edge for edge in edges)
 
 
 def _explore_around(search: InterpretedSearch, trace: Trace, radius: int) -> GraphAnnotations:

@@ -68,7 +68,9 @@ class RecordType(Type):
 
     def show(self, value: Any) -> str:
         fields = zip(self.fields.items(), value._items, strict=True)
-        return f"{self.name or ''}({', '.join(f'{name}={kind.show(item)}' for (name, kind), item in fields)})"
+        # A leading underscore marks a generated type, such as that of a table's rows.
+        prefix = "" if self.name is None or self.name.startswith("_") else self.name
+        return f"{prefix}({', '.join(f'{name}={kind.show(item)}' for (name, kind), item in fields)})"
 
     def to_data(self, value: Any) -> Any:
         fields = zip(self.fields.items(), value._items, strict=True)

@@ -22,6 +22,7 @@ from quorate_reports.text.details import detailed_verdict, verdict_remark
 from quorate_reports.text.properties import doc_summary, group_properties
 from quorate_reports.text.result import counterexamples, format_headline
 from quorate_reports.text.scope import format_statistics
+from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.values import format_value, printable
 from quorate_reports.text.wording import (
     CSS_CLASSES,
@@ -79,6 +80,7 @@ def check_to_html(
     `reproduce` is the command that repeats the check, and `notes` are caveats shown with the verdict. Given `model`,
     each step of a trace also lists the steps that could follow it.
     """
+    result = with_step_labels(result, action_labels(result))
     traces = collect_traces(result)
     views = build_trace_views(traces, model)
     names = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}

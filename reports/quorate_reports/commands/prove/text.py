@@ -24,6 +24,7 @@ from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.result import write_saved_files
+from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
@@ -51,6 +52,7 @@ def proof_to_text(result: ProofResult, *, reproduce: str = "", files: Sequence[P
 
 def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", files: Sequence[Path] = ()) -> None:
     """Write a full proof report, starting with the verdict and ending with the command that reproduces it."""
+    result = with_step_labels(result, result.step_labels)
     write_proof_headline(page, result)
     free = result.unbounded if is_fully_parameterized(result) else ()
     if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
@@ -64,7 +66,11 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
             page.line((_explain_not_parameterized(result), DIM), indent=2, hang=2)
     write_assumptions(page, result)
     _write_inferred_lemmas(page, result)
-    write_proof_body(page, result)
+    if result.step_labels and result.refused and result.refused[0].hint and isinstance(result.verdict, Inconclusive):
+        # No lemmas were inferred, so the counterexamples to induction are not informative.
+        page.line(printable(result.refused[0].hint), indent=2)
+    else:
+        write_proof_body(page, result)
     if files:
         page.blank()
         write_saved_files(page, files)
@@ -144,7 +150,12 @@ def _explain_not_parameterized(result: ProofResult) -> str:
 
 def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
     """Write the inferred lemmas that the proof uses, and the reason if inference failed."""
-    if result.found:
+    if result.found and result.step_labels:
+        # These lemmas mention generated variables, which would mean nothing to the reader.
+        page.blank()
+        lemmas = pluralize(len(result.found), "inferred lemma")
+        page.line(f"The proof uses {lemmas} about the database and its open transactions.", indent=2)
+    elif result.found:
         page.blank()
         page.line(f"The proof uses {pluralize(len(result.found), 'inferred lemma')}:", indent=2)
         for lemma in result.found:

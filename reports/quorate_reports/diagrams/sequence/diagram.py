@@ -67,7 +67,8 @@ class DiagramRow:
     has all arguments, while `short_call` omits the node, partners and message, which are drawn. `fails` means that the
     step has no successor state. `partners` are lanes that take part without a message, `writes` are the lanes of
     changed variables, and `partition_side` is one side of a partition. `sent` holds the formatted outgoing messages and
-    `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`.
+    `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`. `is_titled`
+    means that `action` is the step's title, which is never truncated.
     """
 
     label: str
@@ -85,6 +86,7 @@ class DiagramRow:
     partition_side: tuple[int, ...] = ()
     sent: tuple[str, ...] = ()
     is_guess: bool = False
+    is_titled: bool = False
 
 
 @dataclass(frozen=True)
@@ -288,6 +290,7 @@ class _DiagramBuilder:
             partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
+            is_titled=bool(step.title),
         )
 
     def _full_variable_values(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:

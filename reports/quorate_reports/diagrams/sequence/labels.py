@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.text_spans import wrap_label
 from quorate_reports.text.columns import text_width
@@ -9,6 +11,7 @@ from quorate_reports.text.columns import text_width
 CHAR_PX, SMALL_CHAR_PX = 7.85, 7.25
 """Monospace character widths at 13 px and 12 px, slightly overestimated to allow for fallback fonts."""
 MAX_ACTION_CHARS, MAX_LABEL_CHARS = 24, 20
+MAX_TITLE_CHARS = 36
 MAX_FIELD_LINES = 3
 
 
@@ -26,8 +29,17 @@ def truncate(text: str, max_width: int) -> str:
 
 
 def box_text(row: DiagramRow) -> str:
-    """Return the truncated text of a step's box, prefixed with ✗ if the step fails."""
-    return truncate(f"✗ {step_label(row)}" if row.fails else step_label(row), MAX_ACTION_CHARS)
+    """Return a step's title or its truncated call, prefixed with ✗ if the step fails."""
+    text = f"✗ {step_label(row)}" if row.fails else step_label(row)
+    return text if row.is_titled else truncate(text, MAX_ACTION_CHARS)
+
+
+def box_lines(row: DiagramRow) -> list[str]:
+    """Return the lines in a step's box. If a title needs several, a statement's result starts a new one."""
+    text = box_text(row)
+    if text_width(text) <= MAX_TITLE_CHARS:
+        return [text]
+    return [line for part in re.split(" (?=→|waits for)", text) for line in wrap_label(part, MAX_TITLE_CHARS)]
 
 
 def step_label(row: DiagramRow) -> str:
@@ -36,7 +48,7 @@ def step_label(row: DiagramRow) -> str:
 
 
 def box_width(row: DiagramRow) -> float:
-    return text_width(box_text(row)) * CHAR_PX + 18
+    return max(map(text_width, box_lines(row))) * CHAR_PX + 18
 
 
 def badge_text(diagram: SequenceDiagram, lane: int, row: int) -> str:

@@ -14,6 +14,7 @@ from quorate_reports.diagrams.sequence.labels import (
     SMALL_CHAR_PX,
     badge_text,
     badge_width,
+    box_lines,
     box_width,
     label_lines,
     label_width,
@@ -74,6 +75,10 @@ class DiagramLayout:
 def compute_layout(diagram: SequenceDiagram, *, has_notes: bool = True) -> DiagramLayout:
     """Lay out a diagram. If `has_notes`, add notes for the changes that its lanes and columns do not show."""
     return _LayoutBuilder(diagram, has_notes).build()
+
+
+def box_height(row: DiagramRow) -> int:
+    return BOX_HEIGHT + LINE_HEIGHT * (len(box_lines(row)) - 1)
 
 
 class _LayoutBuilder:
@@ -232,8 +237,9 @@ class _LayoutBuilder:
         for number, note in enumerate(self.notes):
             arrow = self.diagram.incoming_arrows.get(number)
             label_rows = 0 if arrow is None or arrow.status == "lost" else len(label_lines(arrow))
-            center = tops[-1] + max(ROW_HEIGHT / 2, 12 + SMALL_LINE_HEIGHT * label_rows)
-            below = BOX_HEIGHT / 2 + 8 + SMALL_LINE_HEIGHT * self.stub_counts.get(number, 0)
+            height = box_height(self.diagram.rows[number])
+            center = tops[-1] + max((ROW_HEIGHT + height - BOX_HEIGHT) / 2, 12 + SMALL_LINE_HEIGHT * label_rows)
+            below = height / 2 + 8 + SMALL_LINE_HEIGHT * self.stub_counts.get(number, 0)
             centers.append(center)
             tops.append(center + max(below, LINE_HEIGHT * (len(note) - 1) + 14))
         return tuple(tops), tuple(centers)
@@ -245,7 +251,8 @@ class _LayoutBuilder:
         anchor = "start" if side > 0 else "end"
         start = self.row_ys[arrow.start or 0]
         if arrow.end is None:
-            x, y = self.lane_xs[arrow.source or 0], start + BOX_HEIGHT / 2 + 10 + SMALL_LINE_HEIGHT * stub_index
+            bottom = start + box_height(self.diagram.rows[arrow.start or 0]) / 2
+            x, y = self.lane_xs[arrow.source or 0], bottom + 10 + SMALL_LINE_HEIGHT * stub_index
             tip = x + side * STUB_LENGTH
             return ArrowPath(((x, y), (tip, y)), label, (tip + side * 6, y + 4), anchor)
         end = self.row_ys[arrow.end]
@@ -284,13 +291,14 @@ class _LayoutBuilder:
         lane, half, y = self.diagram.rows[number].lane, self._half_width(number), self.row_ys[number]
         if lane is None or self.diagram.lanes[lane].variable is not None:
             return None
-        left, top, right = self.lane_xs[lane] - half, y - BOX_HEIGHT / 2, self.lane_xs[lane] + half
+        height = box_height(self.diagram.rows[number])
+        left, top, right = self.lane_xs[lane] - half, y - height / 2, self.lane_xs[lane] + half
         arrow = self.diagram.incoming_arrows.get(number)
         if arrow is not None and arrow.status != "lost" and arrow.source != arrow.target:
             top = min(top, y - 6 - SMALL_LINE_HEIGHT * len(label_lines(arrow)))
             width = label_width(arrow) + 10
             left, right = (left, right + width) if self._arrow_side(arrow) > 0 else (left - width, right)
-        return left, top, right, y + BOX_HEIGHT / 2
+        return left, top, right, y + height / 2
 
     def _route_lost_arrow(self, arrow: MessageArrow, side: int, start: float, end: float) -> ArrowPath:
         """Return the path of a dropped message, which ends halfway to its target."""

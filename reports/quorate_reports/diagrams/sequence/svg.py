@@ -13,7 +13,7 @@ from quorate_reports.diagrams.sequence.labels import (
     SMALL_CHAR_PX,
     badge_text,
     badge_width,
-    box_text,
+    box_lines,
     box_width,
 )
 from quorate_reports.diagrams.sequence.layout import (
@@ -24,6 +24,7 @@ from quorate_reports.diagrams.sequence.layout import (
     SMALL_LINE_HEIGHT,
     ArrowPath,
     DiagramLayout,
+    box_height,
     compute_layout,
 )
 from quorate_reports.diagrams.sequence.style import DIAGRAM_CSS
@@ -250,8 +251,13 @@ class _SvgWriter:
         if not css and not self.diagram.lanes[lane].is_node:
             css = "other"
         css = f"box {css}{' guess' if row.is_guess else ''}".rstrip()
-        self.body.append(svg_rect(css, x, y, box_width(row), BOX_HEIGHT, 4))
-        self.body.append(svg_text("", x, y + 4, box_text(row), "middle"))
+        self._draw_box(row, css, x, y, 4)
+
+    def _draw_box(self, row: DiagramRow, css: str, x: float, y: float, radius: int) -> None:
+        lines = box_lines(row)
+        first = y + 4 - LINE_HEIGHT * (len(lines) - 1) / 2
+        self.body.append(svg_rect(css, x, y, box_width(row), box_height(row), radius))
+        self.body += [svg_text("", x, first + LINE_HEIGHT * i, line, "middle") for i, line in enumerate(lines)]
 
     def _draw_network_step(self, row: DiagramRow, y: float) -> None:
         """Draw a step that has no lane, with a line across the node lanes if it partitions or heals the network."""
@@ -265,10 +271,7 @@ class _SvgWriter:
         # Center the box between two lanes rather than on one.
         x = (first + last) / 2 + (layout.spacing / 2 if nodes % 2 and nodes > 1 else 0)
         css = f"box {'fault' if row.highlight == 'plain' else row.highlight}{' guess' if row.is_guess else ''}"
-        self.body += [
-            svg_rect(css, x, y, box_width(row), BOX_HEIGHT, 12),
-            svg_text("", x, y + 4, box_text(row), "middle"),
-        ]
+        self._draw_box(row, css, x, y, 12)
 
     def _note_element(self, line: SpanLine, y: float) -> str:
         spans = "".join(f'<tspan class="{style}">{escape_html(content)}</tspan>' for content, style in line)

@@ -94,7 +94,8 @@ def graph_to_graphml(graph: StateGraph) -> str:
         values |= {"label": _node_label(node), "flags": " ".join(node.flags), "violates": " ".join(node.violates)}
         _add_data_elements(ElementTree.SubElement(parent, "node", id=node.id), "node", GRAPHML_NODE_KEYS, values)
     for number, edge in enumerate(graph.edges, start=1):
-        name = printable(edge.action) if edge.arguments is None else format_call(edge.action, edge.arguments)
+        action = edge.label or edge.action
+        name = printable(action) if edge.arguments is None else format_call(action, edge.arguments)
         values = {"label": name, "action": edge.action, "steps": edge.steps, "flags": " ".join(sorted(edge.flags))}
         values["arguments"] = None if edge.arguments is None else json.dumps(dict(edge.arguments))
         values["violates"] = " ".join(edge.violates)

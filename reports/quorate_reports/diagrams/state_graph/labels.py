@@ -211,7 +211,8 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
 
 
 def _edge_label(edge: StateEdge) -> str:
-    name = printable(edge.action) if edge.arguments is None else format_short_call(edge.action, edge.arguments)
+    action = edge.label or edge.action
+    name = printable(action) if edge.arguments is None else format_short_call(action, edge.arguments)
     multiplicity = f" ×{edge.steps:,}" if edge.steps > 1 else ""
     return f"{name}{multiplicity}{''.join(f' ✗ {printable(prop)}' for prop in edge.violates)}"
 

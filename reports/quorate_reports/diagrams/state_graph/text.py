@@ -91,8 +91,8 @@ def _write_action_table(page: TextPage, graph: StateGraph) -> None:
     taken: Counter[str] = Counter()
     failing: Counter[str] = Counter()
     for edge in graph.edges:
-        (failing if "fault" in edge.flags else taken)[edge.action] += edge.steps
-    names = dict.fromkeys(edge.action for edge in graph.edges)
+        (failing if "fault" in edge.flags else taken)[edge.label or edge.action] += edge.steps
+    names = dict.fromkeys(edge.label or edge.action for edge in graph.edges)
     fail_column = ["fail"] if failing else []
     rows = [[printable(n), f"{taken[n]:,}", *(f"{failing[n]:,}" for _ in fail_column)] for n in names]
     if rows:

@@ -29,6 +29,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import Diagnostic
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp
+from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
 from quorate.smt.encoding import unsupported_diagnostic
 from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
@@ -52,6 +53,8 @@ RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
 )
 """Retries after a timeout: (use only the selected hypotheses, fraction of the resource limit, z3 options). z3 finds a
 proof quickly or never, so several short tries beat one long try."""
+
+TRANSACTION_REFUSAL = "cannot generalize the transaction "
 
 
 class ParameterizedSolver:
@@ -88,7 +91,12 @@ class ParameterizedSolver:
         """Yield a diagnostic for each action, and one for the initial states, that cannot be encoded."""
         for number, action in enumerate(self.system.actions):
             if (error := _encoding_error(partial(self.transition, number))) is not None:
-                yield unsupported_diagnostic(error, self.system, action)
+                diagnostic = unsupported_diagnostic(error, self.system, action)
+                if (method := transaction_of(self.model, action.name)) is not None:
+                    # The construct at fault is in the code generated for the statement.
+                    message = f"{TRANSACTION_REFUSAL}{method}: its statements need fixed parameter values"
+                    diagnostic = dataclasses.replace(diagnostic, message=message)
+                yield diagnostic
         if (error := _encoding_error(lambda: self.initial_steps)) is not None:
             yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
 
