@@ -227,7 +227,7 @@ class _Generator:
         for position in range(size):
             table = "parts" if self.chance("foreign_keys", 0.45) else "t"
             kinds = [self.read, self.locking_read, self.locking_read, self.update, self.update, self.delete]
-            kinds += [self.insert, self.insert]
+            kinds += [self.insert] * (3 if "upserts" in self.features else 2)
             kinds += [self.locking_read] * len(self.features & {"wait_policies", "share_locks", "no_key"})
             kinds += [self.repeated_update] * 2 * ("repeated_updates" in self.features)
             kinds += [self.advisory_lock] * 2 * ("advisory_locks" in self.features)
@@ -273,7 +273,9 @@ class _Generator:
     def value(self, column: str) -> int | None:
         if column in self.nullable and self.rng.random() < 0.3:
             return None
-        return self.key("t") if column == "parent" else self.rng.randint(0, 3)
+        if column == "parent":
+            return self.rng.choice([self.key("t"), self.key("t"), self.max_id])
+        return self.rng.randint(0, 3)
 
     def lookup(self, table: str, column: str, *, is_equality: bool) -> tuple[str, str, bool]:
         """Return a keyword argument, its SQL, and whether that SQL can evaluate to NULL."""
@@ -371,7 +373,7 @@ class _Generator:
 
     def assignment(self, table: str) -> tuple[str, str]:
         """Return the arguments of an update() and its SET clause."""
-        column = self.rng.choice(COLUMNS[table])
+        column = self.rng.choice(COLUMNS[table] if table == "t" else ("parent", "n", "n"))
         if table == "t" and (self.is_mariadb or not self.unique) and self.rng.random() < 0.15:
             return 'v=(F("u") + 1) % 4, u=F("v")', "v = (u + 1) % 4, u = v"
         # Whether incrementing a unique column collides depends on the order of the rows.
@@ -396,7 +398,7 @@ class _Generator:
         self.add(f"{rows}.delete()", f"DELETE FROM {table} WHERE {where}", "changed")
 
     def insert(self, table: str) -> None:
-        values = {"id": self.rng.randint(1, self.max_id) if table == "t" else self.rng.choice([1, 2, 2])}
+        values = {"id": self.rng.randint(1, self.max_id if table == "t" else 2)}
         values |= {column: self.value(column) for column in COLUMNS[table]}
         arguments = ", ".join(f"{column}={value}" for column, value in values.items())
         call = f"self.{table}.create({arguments}"
