@@ -282,7 +282,7 @@ class _Generator:
         rng, is_nullable = self.rng, column in self.nullable
         lookups = ["", "", "gte", "lt"] if column == "v" else [""]
         if "lookups" in self.features:
-            lookups = ["", *OPERATORS, "in", *["isnull"] * is_nullable]
+            lookups = ["", *OPERATORS, "in", *["isnull"] * 3 * is_nullable]
         lookup = "" if is_equality else rng.choice(lookups)
         name = "pk" if column == "id" and self.chance("lookups", 0.2) else column
         name += f"__{lookup}" * bool(lookup)

@@ -70,7 +70,7 @@ def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch)
 @pytest.mark.slow
 def test_generator_draws_every_method_keyword_and_lookup():
     drawn = {}
-    for seed in range(400):
+    for seed in range(800):
         for node in ast.walk(ast.parse(generate("postgres", seed, features_of("postgres")).source)):
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
                 drawn.setdefault(node.func.attr, set()).update(keyword.arg for keyword in node.keywords)
