@@ -123,7 +123,7 @@ class _Generator:
     # -- declarations
 
     def build(self) -> Program:
-        rng, program = self.rng, self.program
+        program = self.program
         rows = {
             "t": [
                 (key, self.value("v"), None if self.chance("nulls", 0.3) else u)
