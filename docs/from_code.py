@@ -48,7 +48,7 @@ SECTIONS = {
     "Testing code": _exports("Adapter covers stateful judged schedules step during pause Machine NotAsTheModel"),
     "Databases": _exports(
         "Postgres MySQL MariaDB SQLite table transaction autocommit F "
-        "DatabaseError IntegrityError OperationalError DoesNotExist"
+        "DatabaseError IntegrityError OperationalError DoesNotExist MultipleObjectsReturned"
     ),
     "Exceptions": _exports("QuorateError LoadError ParameterError UsageError NothingCheckedError InternalError"),
     "Results of checks and proofs": [*_dataclasses(results), quorate.LemmaSearch],

@@ -102,6 +102,7 @@ if TYPE_CHECKING:
     from quorate.language.database.declarations import F as F
     from quorate.language.database.declarations import IntegrityError as IntegrityError
     from quorate.language.database.declarations import MariaDB as MariaDB
+    from quorate.language.database.declarations import MultipleObjectsReturned as MultipleObjectsReturned
     from quorate.language.database.declarations import MySQL as MySQL
     from quorate.language.database.declarations import OperationalError as OperationalError
     from quorate.language.database.declarations import Postgres as Postgres

@@ -308,6 +308,14 @@ class RecordConstant:
     fields: tuple[tuple[str, Any], ...]
 
 
+@dataclass(frozen=True)
+class NodeConstant:
+    """The node with a zero-based `index` in an ordered node type, as a class-body constant."""
+
+    type: Declaration
+    index: int
+
+
 def resolve_constant(value: Any, resolver: Resolver) -> Any:
     """Evaluate a class-body constant, such as an `init=` value, for the resolver's parameter values."""
     match value:
@@ -315,6 +323,13 @@ def resolve_constant(value: Any, resolver: Resolver) -> Any:
             return value.resolve(resolver.values)
         case Party():
             return resolver.type(value).unrank(0)
+        case NodeConstant(declared, index):
+            nodes = resolver.type(declared)
+            if index >= nodes.cardinality:
+                raise ParameterError(
+                    f"an initial value names number {index + 1} of {nodes.describe()}, which has fewer"
+                )
+            return nodes.unrank(index)
         case RecordConstant(record, fields):
             kind: Any = resolver.type(record)
             # As with a variable, a map field may be initialized with one value for all keys.

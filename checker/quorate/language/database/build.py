@@ -13,6 +13,7 @@ from quorate.language.actions import action
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.helper_inlining import InlinedAttributes, overrides_inlined
 from quorate.language.database.non_transactional_access import check_table_access
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
@@ -59,7 +60,7 @@ def _check_and_lower(model: type, tables: dict[str, DatabaseTable], earlier: lis
     diagnostics = [*earlier, *check_table_access(model, tables)]
     for name, prop in [(name, value) for name, value in vars(model).items() if isinstance(value, Property)]:
         try:
-            declare(model, name, lower_property_queries(prop, tables))
+            declare(model, name, lower_property_queries(model, prop, tables))
         except TransformError as error:
             diagnostics.append(error.diagnostic)
     if diagnostics:
@@ -80,6 +81,8 @@ class DeclaredDatabase:
                 is_declaration = self._register(name, value)
                 self.needs_build |= is_declaration and base is model
 
+        if hasattr(model, "_inlined") and not self.needs_build:
+            self.needs_build = overrides_inlined(model, self.tables)
         if self.db.advisory is not None:
             locks = DatabaseTable(Record(there=Bool()), self.db.advisory, ..., ())
             locks.name = ADVISORY_TABLE
@@ -140,6 +143,8 @@ class _DatabaseBuilder:
         for splitter, step in steps:
             self._add_action(splitter, step)
         declare(self.model, "_step_labels", _step_labels(steps))
+        inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
+        declare(self.model, "_inlined", InlinedAttributes(inlined))
         declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
 
     def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:

@@ -11,8 +11,18 @@ from quorate.data.errors import DeclarationError, join_names
 from quorate.language.actions import Fairness
 from quorate.language.database.dialects import innodb, postgres, sqlite
 from quorate.language.database.dialects.isolation import Isolation
-from quorate.language.declarations import Declaration, Members, Node, Record, Resolver, as_declaration
-from quorate.language.params import Expression
+from quorate.language.declarations import (
+    Declaration,
+    Members,
+    Node,
+    NodeConstant,
+    Option,
+    Record,
+    RecordConstant,
+    Resolver,
+    as_declaration,
+)
+from quorate.language.params import Expression, NodeCount
 from quorate.language.types import Type
 
 MAX_ROWS = 64
@@ -162,6 +172,41 @@ class DatabaseTable(_DatabaseDeclaration):
     def __init__(self, record: Record, id_type: Declaration, rows: Any, unique: tuple[tuple[str, ...], ...]) -> None:
         self.record, self.id, self.rows, self.unique = record, id_type, rows, unique
         self.reference = RowReference(self)
+        self.is_counted = False
+        """True if the table was declared with `count=`, so that its ids are numbered from 1."""
+
+    def counted_table(self, column: str) -> DatabaseTable | None:
+        """Return the table declared with `count=` whose ids a column holds, or None."""
+        kind = self.id if column in ("id", "pk") else self.columns.get(column)
+        kind = kind.of if isinstance(kind, Option) else kind
+        if isinstance(kind, RowReference):
+            return kind.table.counted_table("id")
+        return self if self.is_counted and kind is self.id else None
+
+    def order_ids(self, column: str) -> None:
+        """Give up the symmetry of the row ids in a column, because the model compares or names them."""
+        if (target := self.counted_table(column)) is not None and isinstance(target.id, Node):
+            target.id.symmetric = False
+
+    def has_row_number(self, number: int) -> bool:
+        """Return False if `number` is not an id of this table. A count that is a parameter is checked later."""
+        count = self.room.default if isinstance(self.room, NodeCount) else self.room
+        return number >= 1 and (not isinstance(count, int) or number <= count)
+
+    def with_row_ids(self, value: Any, column: str = "") -> Any:
+        """Return initial rows, or the value of one column, with row numbers replaced by ids."""
+        match value:
+            case dict() if not column:
+                return {self.with_row_ids(key, "id"): self.with_row_ids(row) for key, row in value.items()}
+            case RecordConstant(record, fields) if not column:
+                return RecordConstant(record, tuple((name, self.with_row_ids(item, name)) for name, item in fields))
+            case int() if (target := self.counted_table(column)) is not None:
+                if not target.has_row_number(value):
+                    hint = "rows are numbered from 1 to count="
+                    raise DeclarationError("Q702", f"rows= names the {column} {value}, which is not a row id", hint)
+                self.order_ids(column)
+                return NodeConstant(target.id, value - 1)
+        return value
 
     def __or__(self, other: Any) -> Declaration:
         """Return the type of a nullable foreign key, `jobs | None`."""
@@ -194,25 +239,49 @@ class RowReference(Declaration):
         return resolver.type(self.table.id)
 
 
-def table(record: Any, count: Any = None, *, id: Any = None, rows: Any = ..., unique: Iterable[Any] = ()) -> Any:
+def table(
+    record: Any,
+    count: Any = None,
+    *,
+    id: Any = None,
+    rows: Any = ...,
+    unique: Iterable[Any] = (),
+    symmetric: bool = True,
+) -> Any:
     """Declare a table: `jobs = table(Job, count=2)`, with `Job = Record(status=Status, owner=Worker | None)`.
 
     The table holds up to `count` rows; with `id=Customer` it holds up to one per customer. `rows` is the initial value
     of every row, a dict by id, or None for an empty table; by default each column has its type's first value. `unique`
     lists columns, or tuples of columns, with a unique constraint. In the model, the table is a map from ids to rows,
     with None for an absent row. Used as a type, as in `Payment = Record(job=jobs)`, it is a foreign key.
+
+    With `count`, `rows` and queries can name the ids as 1, 2, and so on, and transactions can compare them.
+    `symmetric=False` also orders the ids for properties and plain actions.
     """
     if not isinstance(record, Record):
         hint = "write table(Job, count=2), with Job = Record(...)"
         raise DeclarationError("Q702", "table needs a Record as its row type", hint)
     if (count is None) == (id is None):
         raise DeclarationError("Q702", "table needs exactly one of count= and id=", "write table(Job, count=2)")
-    keys = tuple((key,) if isinstance(key, str) else tuple(key) for key in unique)
+    if symmetric is not True and (symmetric is not False or count is None):
+        hint = "write symmetric=False with count=; with id=, declare it on the Node type"
+        raise DeclarationError("Q702", "symmetric= does not apply to this table", hint)
+    for column in record.fields:
+        if column in ("id", "pk", "on_conflict") or "__" in column:
+            hint = "rename it; every table already has an id, whose type id= sets"
+            raise DeclarationError("Q702", f"{column} cannot be the name of a column", hint)
+    constraints = [unique] if isinstance(unique, str) else unique
+    keys = tuple((key,) if isinstance(key, str) else tuple(key) for key in constraints)
+    if () in keys:
+        raise DeclarationError("Q702", "unique= has a constraint without columns", "remove the empty tuple")
     for column in (name for key in keys for name in key):
         if column not in record.fields:
             hint = f"its columns are {join_names([*record.fields])}"
             raise DeclarationError("Q702", f"unique= names {column}, which is not a column", hint)
-    return DatabaseTable(record, Node(count) if id is None else as_declaration(id), rows, keys)
+    declared = DatabaseTable(record, Node(count, symmetric=symmetric) if id is None else as_declaration(id), rows, keys)
+    declared.is_counted = id is None
+    declared.rows = declared.with_row_ids(rows)
+    return declared
 
 
 class Transaction(_DatabaseDeclaration):
@@ -274,3 +343,7 @@ class OperationalError(DatabaseError):
 
 class DoesNotExist(Exception):  # noqa: N818 - Django's name
     """The error that `get` raises when no row matches."""
+
+
+class MultipleObjectsReturned(Exception):  # noqa: N818 - Django's name
+    """The error that `get` raises when several rows match."""

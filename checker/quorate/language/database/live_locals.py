@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Container
 from types import FunctionType
 from typing import Any
 
@@ -12,9 +11,11 @@ from quorate.data.errors import LoadError
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.helper_inlining import HelperInliner, bound_names
 from quorate.language.database.local_type_inference import LocalTypeInferrer
+from quorate.language.database.method_scope import MethodScope
 from quorate.language.database.normalize import QueryNormalizer
-from quorate.language.database.query_parser import QUERYSET_METHODS, READ_METHODS, WRITE_METHODS, LiveLocal, QueryParser
+from quorate.language.database.query_parser import LiveLocal, QueryParser
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.text_templates import Part, parse_expr, parse_statements
 
@@ -56,12 +57,14 @@ class TransactionMethod:
         self.clients = clients
         client_source = clients.client_source(self.client, method.arguments[self.client])
         self.base_parts["W"] = parse_expr(client_source, self.tree, self.base_parts)
-        self.parser = QueryParser(self.path, tables, {})
+        self.scope = MethodScope(owner, body)
+        self.scope.local_names |= bound_names(self.tree)
+        self.parser = QueryParser(self.path, tables, {}, scope=self.scope, db=db)
         self._check_arguments(parameters)
         for argument in extra_args:
             self.parser.locals[argument] = LiveLocal("value", type=method.arguments[argument])
-        self.inferrer = LocalTypeInferrer(self.parser, owner, body)
-        self.normalizer = QueryNormalizer(self.parser, _querying_methods(owner, tables))
+        self.inferrer = LocalTypeInferrer(self.parser, self.scope)
+        self.normalizer = QueryNormalizer(self.parser, HelperInliner(self.parser, self.scope, body, self.tree))
         has_docstring = ast.get_docstring(self.tree) is not None
         self.body = self.normalizer.normalize(self.tree.body[has_docstring:])
 
@@ -162,6 +165,9 @@ class _LocalRewriter(ast.NodeTransformer):
         return entry
 
     def visit_Compare(self, node: ast.Compare) -> Any:
+        if any(isinstance(operator, ast.Lt | ast.LtE | ast.Gt | ast.GtE) for operator in node.ops):
+            for table, name in filter(None, map(self._as_column, [node.left, *node.comparators])):
+                table.order_ids(name)
         if (column := self._as_column(node.left)) is not None:
             node.comparators = [self.method.parser.lower_operand(*column, operand) for operand in node.comparators]
         return self.generic_visit(node)
@@ -183,16 +189,6 @@ class _LocalRewriter(ast.NodeTransformer):
         if node.value is None:
             return ast.copy_location(ast.Pass(), node)
         return self.visit(ast.copy_location(ast.Assign([node.target], node.value), node))
-
-
-def _querying_methods(owner: type, tables: Container[str]) -> set[str]:
-    """Return the names of the undecorated methods that appear to query a table."""
-    querying = set()
-    for name, method in ((name, value) for base in owner.__mro__ for name, value in vars(base).items()):
-        names = method.__code__.co_names if isinstance(method, FunctionType) else ()
-        if any(n in tables for n in names) and not {*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS}.isdisjoint(names):
-            querying.add(name)
-    return querying
 
 
 def _assigns_to(node: ast.Assign, name: str) -> bool:

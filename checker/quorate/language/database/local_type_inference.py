@@ -4,21 +4,20 @@ from __future__ import annotations
 
 import ast
 import enum
-from types import FunctionType
 from typing import Any
 
 from quorate.language.collections import Map
+from quorate.language.database.conditions import is_null
+from quorate.language.database.method_scope import MethodScope
 from quorate.language.database.query_parser import ID_COLUMNS, QueryParser
-from quorate.language.declarations import Bool, Declaration, Int, Members, Record, Var, as_declaration
+from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record, Var, as_declaration
 
 
 class LocalTypeInferrer:
     """Syntactic type inference, with interval arithmetic, for the expressions of a transaction method."""
 
-    def __init__(self, parser: QueryParser, owner: type, method: FunctionType) -> None:
-        self.parser, self.owner = parser, owner
-        cells = zip(method.__code__.co_freevars, method.__closure__ or (), strict=True)
-        self.namespace = method.__globals__ | {name: cell.cell_contents for name, cell in cells}
+    def __init__(self, parser: QueryParser, scope: MethodScope) -> None:
+        self.parser, self.owner, self.namespace, self.self_name = parser, scope.owner, scope.namespace, scope.self_name
 
     def infer(self, node: ast.expr) -> Declaration | None:
         """Return the type of an expression, or None if it cannot be inferred."""
@@ -39,11 +38,15 @@ class LocalTypeInferrer:
                 return self._arithmetic_type(node)
             case ast.Name(name) if name in self.parser.locals:
                 local = self.parser.locals[name]
+                if local.kind == "flag":
+                    return Bool()
                 return Int(0, self.parser.tables[local.table].room) if local.kind == "number" else local.type
             case ast.Attribute(ast.Name(name), column) if name in self.parser.locals:
                 table = self.parser.tables.get(self.parser.locals[name].table)
                 return None if table is None else table.id if column in ID_COLUMNS else table.columns.get(column)
-            case ast.Attribute(ast.Name("self"), name) if isinstance(getattr(self.owner, name, None), Declaration):
+            case ast.Attribute(ast.Name(self.self_name), name) if isinstance(
+                getattr(self.owner, name, None), Declaration
+            ):
                 return _unwrap_var(getattr(self.owner, name))
             case ast.Attribute(inner, name):
                 record = self.infer(inner)
@@ -57,6 +60,10 @@ class LocalTypeInferrer:
 
     def join(self, nodes: list[ast.expr]) -> Declaration | None:
         """Return a type that covers all the expressions, or None if there is none."""
+        values = [node for node in nodes if not is_null(node)]
+        if 0 < len(values) < len(nodes):
+            kind = self.join(values)
+            return kind if kind is None or isinstance(kind, Option) else Option(kind)
         kinds = [self.infer(node) for node in nodes]
         ranges = [(kind.lo, kind.hi) for kind in kinds if isinstance(kind, Int)]
         if len(ranges) == len(kinds) and all(isinstance(bound, int) for pair in ranges for bound in pair):
@@ -74,7 +81,7 @@ class LocalTypeInferrer:
     def _static_value(self, node: ast.expr) -> Any:
         """Return the value of a name or attribute chain that does not depend on the state, or None."""
         match node:
-            case ast.Name("self"):
+            case ast.Name(self.self_name):
                 return self.owner
             case ast.Name(name):
                 return self.parser.constants.get(name, self.namespace.get(name))

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Container, Iterator
+import copy
+from collections.abc import Iterator
 from typing import Any
 
+from quorate.language.database.helper_inlining import HelperInliner
 from quorate.language.database.query_parser import ID_COLUMNS, LiveLocal, QueryParser, TableQuery
 from quorate.language.declarations import Int
 from quorate.language.transform.errors import TransformError
-from quorate.language.transform.text_templates import parse_expr, parse_statements
+from quorate.language.transform.text_templates import parse_expr, parse_statements, replace_variables
 
 NESTED_SCOPES = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp, ast.Lambda)
 """Expressions whose bodies may be evaluated any number of times."""
@@ -34,13 +36,27 @@ while NAME < LAST:
     NAME = NAME + 1
     BODY
 """
+ONLY_ROW = """
+if all(ROWS[r_] is None for r_ in IDS):
+    raise DoesNotExist
+if sum(1 for r_ in IDS if ROWS[r_] is not None) > 1:
+    ROWS = {r_: None for r_ in IDS}
+    raise MultipleObjectsReturned
+for r_ in IDS:
+    if ROWS[r_] is not None:
+        STORE
+        ROWS[r_] = None
+"""
 
 
 class QueryNormalizer:
     """A pass that hoists queries out of expressions and records the locals that receive their results."""
 
-    def __init__(self, parser: QueryParser, querying_methods: Container[str]) -> None:
-        self.parser, self.temp_count, self.querying_methods = parser, 0, querying_methods
+    def __init__(self, parser: QueryParser, helpers: HelperInliner) -> None:
+        self.parser, self.temp_count, self.helpers = parser, 0, helpers
+        self.self_name = helpers.scope.self_name
+        self.queryset_blocks: dict[str, list[ast.stmt]] = {}
+        """The block that binds each query set local."""
         self.atomic_depth = 0
         """The number of enclosing transaction and savepoint blocks."""
         self.try_depth = 0
@@ -52,12 +68,82 @@ class QueryNormalizer:
     def normalize(self, statements: list[ast.stmt]) -> list[ast.stmt]:
         """Return the normalized form of a block. The tree is modified in place."""
         normalized: list[ast.stmt] = []
-        for statement in statements:
+        for position, statement in enumerate(statements):
             try:
-                normalized += self._normalize_statement(statement)
+                self._expand_in_place(statement)
+                match statement:
+                    case ast.Assign([ast.Name(name)], value) if self.parser.is_queryset(value):
+                        normalized += self._bind_queryset(name, statement, statements, position)
+                    case _:
+                        normalized += self._specialize(self._normalize_statement(statement))
             except TransformError as error:
                 self.errors.append(error)
         return normalized
+
+    def _expand_in_place(self, node: ast.stmt) -> None:
+        """Substitute query set locals and one-line helpers in the expressions of a statement, but not in its blocks."""
+        for name in ("value", "test", "iter"):
+            if isinstance(value := getattr(node, name, None), ast.expr):
+                if self.parser.querysets:
+                    value = replace_variables(value, copy.deepcopy(self.parser.querysets))
+                setattr(node, name, self.helpers.expand_expressions(value))
+
+    def _bind_queryset(self, name: str, node: ast.Assign, block: list[ast.stmt], position: int) -> list[ast.stmt]:
+        """Bind a query set, which is substituted at each use. Raises TransformError if that changes its meaning."""
+        hoisted = self._hoist_nested(node.value)
+        if self.queryset_blocks.setdefault(name, block) is not block:
+            hint = "use a different name here, and evaluate the query set in this block"
+            raise self.parser.error("Q706", f"the query set {name} is also assigned in another block", node, hint)
+        later = block[position + 1 :]
+        while later and name not in _names(later[-1]):
+            later.pop()
+        # A simple statement evaluates the query set before it assigns its result.
+        between = later if later and hasattr(later[-1], "body") else later[:-1]
+        stores = (n for part in between for n in ast.walk(part) if isinstance(getattr(n, "ctx", None), ast.Store))
+        reads = {ast.unparse(n) for n in ast.walk(node.value) if isinstance(n, ast.expr)}
+        for target in stores:
+            if isinstance(target, ast.expr) and (changed := ast.unparse(target)) in reads:
+                hint = f"copy {changed} to another local, and use that in the query set"
+                raise self.parser.error("Q706", f"{changed} changes before {name} is evaluated", target, hint)
+        self.parser.bind_queryset(name, node.value)
+        return self._specialize(hoisted)
+
+    def _specialize(self, statements: list[ast.stmt]) -> list[ast.stmt]:
+        """Rewrite the queries that have a run-time lock option, or that `get` a row by something other than a key."""
+        result: list[ast.stmt] = []
+        for node in statements:
+            query = self.parser.parse(node.value) if isinstance(node, ast.Assign | ast.Expr) else None
+            if query is not None and query.switches:
+                result.append(self._branch_on(query.switches[0], node))
+            elif query is not None and query.matches_many:
+                result += self._lower_get(query, node)
+            else:
+                result.append(node)
+        return result
+
+    def _branch_on(self, option: ast.keyword, node: ast.stmt) -> ast.stmt:
+        """Return an `if` on the value of a Boolean option, with a copy of the statement for each value."""
+        test, arms = option.value, []
+        for value in (True, False):
+            option.value = ast.copy_location(ast.Constant(value), test)
+            arms.append(self._specialize([copy.deepcopy(node)]))
+        return ast.copy_location(ast.If(self._to_boolean(test), arms[0], arms[1]), node)
+
+    def _lower_get(self, query: TableQuery, node: Any) -> list[ast.stmt]:
+        """Rewrite a `get` as Django runs it: fetch all matching rows, and raise unless there is exactly one."""
+        target = node.targets[0].id if isinstance(node, ast.Assign) else ""
+        node.value.func.attr = "filter"
+        fetch, rows = self.fetch_rows(node.value, target)
+        source = ONLY_ROW.replace("STORE", f"{target} = ROWS[r_]" if target else "pass")
+        source = source.replace("ROWS", ast.unparse(rows)).replace("IDS", f"{self.self_name}.{query.table}_id")
+        return [fetch, *parse_statements(source, node)]
+
+    def inline(self, call: ast.Call, result: str | None) -> list[ast.stmt]:
+        """Return the normalized body of a helper call, which assigns its return value to `result`."""
+        with self.helpers.inline(call, result) as (statements, has_early_return):
+            body = self.normalize(statements)
+        # A `try` without handlers delimits the code that the helper's `return` leaves.
+        return [ast.copy_location(ast.Try(body, [], [], []), call)] if has_early_return else body
 
     def _normalize_statement(self, node: ast.stmt) -> list[ast.stmt]:
         error = self.parser.error
@@ -66,11 +152,13 @@ class QueryNormalizer:
             case ast.Expr(ast.Call(ast.Attribute(ast.Call() as inner, "update" | "delete" | "save") as method)) if (
                 _method_name(inner) in ("first", "get") and (query := self.parser.parse(inner)) is not None
             ):
+                hoisted = self._hoist_nested(inner)
                 assignment, method.value = self.bind_result(inner, query)
-                return [assignment, *self._normalize_statement(node)]
-            case ast.Assign([ast.Name(name)], value) if self.parser.is_queryset(value):
-                self.parser.bind_queryset(name, value)
-                return []
+                return [*hoisted, assignment, *self._normalize_statement(node)]
+            case ast.Expr(ast.Call() as call) if self.helpers.resolve(call) is not None:
+                return self.inline(call, None)
+            case ast.Assign([ast.Name(name)], ast.Call() as call) if self.helpers.returns_only_at_end(call):
+                return self.inline(call, name)
             case ast.Assign([ast.Name(name)], value) if (query := self.parser.parse(value)) is not None:
                 if query.op == "rows":
                     hint = f"write for job in {ast.unparse(value.args[0])}:"  # type: ignore[attr-defined]
@@ -80,6 +168,8 @@ class QueryNormalizer:
                 return [*hoisted, node]
             case ast.Assign([ast.Name(name)], ast.Name(other)) if self._is_row(other):
                 self._declare_local(name, self.parser.locals[other], node)
+                if other in self.stale:
+                    self.stale.add(name)
                 return [node]
             case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if (
                 len(targets) == len(values) and next(self._find_queries(node), None) is not None
@@ -96,15 +186,7 @@ class QueryNormalizer:
                 node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
                 return [*hoisted, node]
             case ast.With():
-                if not all(_is_atomic(item.context_expr) for item in node.items):
-                    hint = "write with self.db.atomic():, or remove the with"
-                    raise error("Q706", "with supports only self.db.atomic()", node.items[0].context_expr, hint)
-                self.atomic_depth += 1
-                node.body = self.normalize(node.body)
-                self.atomic_depth -= 1
-                if not self.atomic_depth:
-                    self.stale |= {name for name in _assigned_names(node) if self._is_row(name)}
-                return [node]
+                return [self._normalize_with(node)]
             case ast.Try():
                 if node.finalbody or node.orelse:
                     hint = "move that code after the try"
@@ -133,7 +215,27 @@ class QueryNormalizer:
                 return [node]
         hoister = _QueryHoister(self)
         rewritten: Any = hoister.visit(node)
-        return [*hoister.hoisted, rewritten]
+        is_discarded = hoister.hoisted and isinstance(rewritten, ast.Expr) and isinstance(rewritten.value, ast.Name)
+        match rewritten:
+            case ast.Assign([ast.Name(name)], ast.Name(other)) if self._is_row(other):
+                return [*hoister.hoisted, *self._normalize_statement(rewritten)]
+        return hoister.hoisted if is_discarded else [*hoister.hoisted, rewritten]
+
+    def _normalize_with(self, node: ast.With) -> ast.stmt:
+        if not all(_is_atomic(item.context_expr) for item in node.items):
+            hint = "write with self.db.atomic():, or remove the with"
+            raise self.parser.error("Q706", "with supports only self.db.atomic()", node.items[0].context_expr, hint)
+        for item in node.items:
+            assert isinstance(item.context_expr, ast.Call)
+            self.parser.keywords("atomic", item.context_expr)
+            if item.optional_vars is not None:
+                raise self.parser.error("Q706", "atomic() returns no value", item.optional_vars, "remove the as clause")
+        self.atomic_depth += 1
+        node.body = self.normalize(node.body)
+        self.atomic_depth -= 1
+        if not self.atomic_depth:
+            self.stale |= {name for name in _assigned_names(node) if self._is_row(name)}
+        return node
 
     def _normalize_while(self, node: ast.While) -> ast.stmt:
         hoisted, node.test = self._hoist_condition(node.test)
@@ -146,7 +248,7 @@ class QueryNormalizer:
         if hoisted:
             # Rerun the condition's queries in every iteration.
             stop = ast.copy_location(ast.If(ast.UnaryOp(ast.Not(), node.test), [ast.Break()], []), node)
-            node.test, node.body = ast.Constant(True), [*hoisted, stop, *node.body]
+            node.test, node.body = ast.Constant(True), [*self._specialize(hoisted), stop, *node.body]
         return ast.fix_missing_locations(node)
 
     def _check_sequential(self, targets: list[ast.expr], values: list[ast.expr], node: ast.stmt) -> None:
@@ -162,11 +264,12 @@ class QueryNormalizer:
 
     def _lower_row_loop(self, name: str, node: ast.For) -> list[ast.stmt]:
         """Rewrite a `for` over a query as one fetch of all its rows, followed by a `while` loop."""
+        hoisted = self._hoist_nested(node.iter)
         fetch, rows = self.fetch_rows(node.iter, name)
         table = self.parser.locals[ast.unparse(rows)].table
         self._declare_local(name, LiveLocal("row", table), node)
-        source = ROW_LOOP.replace("TABLE", table).replace("NAME", name)
-        return [fetch, *self._emit_loop(source, node, ROWS=rows)]
+        source = ROW_LOOP.replace("self.TABLE", f"{self.self_name}.{table}").replace("NAME", name)
+        return [*hoisted, fetch, *self._emit_loop(source, node, ROWS=rows)]
 
     def _lower_range_loop(self, name: str, count: int, node: ast.For) -> list[ast.stmt]:
         """Rewrite `for name in range(count)` as a `while` loop with an explicit counter."""
@@ -248,7 +351,11 @@ class QueryNormalizer:
         return ast.fix_missing_locations(assignment), ast.copy_location(ast.Name(name, ast.Load()), call)
 
     def _find_queries(self, node: ast.AST) -> Iterator[ast.expr]:
-        return (call for call in ast.walk(node) if isinstance(call, ast.Call) and self.parser.parse(call) is not None)
+        for child in ast.walk(node):
+            if isinstance(child, ast.Call) and (
+                self.helpers.resolve(child) or self.parser.is_queryset(child) or self.parser.parse(child)
+            ):
+                yield child
 
 
 def _method_name(node: ast.Call) -> str:
@@ -257,6 +364,10 @@ def _method_name(node: ast.Call) -> str:
 
 def _is_atomic(node: ast.expr) -> bool:
     return isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr == "atomic"
+
+
+def _names(node: ast.AST) -> set[str]:
+    return {child.id for child in ast.walk(node) if isinstance(child, ast.Name)}
 
 
 def _assigned_names(node: ast.AST) -> set[str]:
@@ -290,6 +401,10 @@ class _QueryHoister(ast.NodeTransformer):
         scopes = [outer for outer in self.ancestors if isinstance(outer, NESTED_SCOPES)]
         runs_once = len(scopes) == 1 and getattr(scopes[0], "generators", [None])[0] is node
         if runs_once and isinstance(node.target, ast.Name) and parser.is_queryset(node.iter):
+            outer, self.ancestors = self.ancestors, [a for a in self.ancestors if a is not scopes[0]]
+            self._check_unconditional(node.iter, "a query")
+            self.hoist_arguments(node.iter)
+            self.ancestors = outer
             fetch, rows = self.normalizer.fetch_rows(node.iter, node.target.id)
             self.hoisted.append(fetch)
             node.iter = parse_expr("ROWS.values()", node.iter, {"ROWS": rows})
@@ -297,12 +412,15 @@ class _QueryHoister(ast.NodeTransformer):
         return self.generic_visit(node)
 
     def hoist_arguments(self, node: ast.expr) -> None:
-        """Hoist the queries in the keyword arguments of a call chain."""
-        while isinstance(node, ast.Call | ast.Attribute):
-            if isinstance(node, ast.Call):
+        """Hoist the queries in the arguments of a call chain, in evaluation order."""
+        match node:
+            case ast.Call(ast.Name("len" | "list"), [inner]):
+                self.hoist_arguments(inner)
+            case ast.Call(ast.Attribute(inner)):
+                self.hoist_arguments(inner)
+                node.args = [self.visit(argument) for argument in node.args]  # type: ignore[misc]
                 for keyword in node.keywords:
                     keyword.value = self.visit(keyword.value)  # type: ignore[assignment]
-            node = node.func if isinstance(node, ast.Call) else node.value
 
     def visit(self, node: ast.AST) -> ast.AST:
         parser = self.normalizer.parser
@@ -310,24 +428,32 @@ class _QueryHoister(ast.NodeTransformer):
             case ast.Subscript(ast.Attribute(ast.Name(), name)) if name in parser.tables:
                 hint = f"write self.{name}.get(id=...), or self.{name}.filter(...).update(...)"
                 raise parser.error("Q704", "indexing a table bypasses the database", node, hint)
-            case ast.Call(ast.Attribute(ast.Name(), name)) if name in self.normalizer.querying_methods:
-                hint = "inline its queries here, or make it a separate transaction"
-                msg = f"{name} queries the database, but a helper cannot be split into steps"
-                raise parser.error("Q706", msg, node, hint)
+            case ast.Call() if self.normalizer.helpers.resolve(node) is not None:
+                self._check_unconditional(node, "a helper with a query")
+                name = self.normalizer.helpers.result_name(node)
+                self.hoisted += self.normalizer.inline(node, name)
+                return ast.copy_location(ast.Name(name, ast.Load()), node)
         query = parser.parse(node) if isinstance(node, ast.Call) else None
         if query is None:
             self.ancestors.append(node)
-            rewritten: ast.AST = super().visit(node)
+            node = super().visit(node)
             self.ancestors.pop()
-            return rewritten
+            # A method call on a helper's result is recognizable as a query only now.
+            if (query := parser.parse(node)) is None:
+                return node
         assert isinstance(node, ast.Call)
-        if any(isinstance(outer, NESTED_SCOPES) for outer in self.ancestors):
-            hint = "assign the query to a local first, and use that here"
-            raise parser.error("Q707", "a query is not supported inside a comprehension", node, hint)
-        if any(isinstance(outer, SHORT_CIRCUITS) for outer in self.ancestors):
-            hint = "move it to its own line, under an if statement if it is conditional"
-            raise parser.error("Q707", "a query cannot be conditionally evaluated in an expression", node, hint)
+        self._check_unconditional(node, "a query")
         self.hoist_arguments(node)
         assignment, result = self.normalizer.bind_result(node, query)
         self.hoisted.append(assignment)
         return result
+
+    def _check_unconditional(self, node: ast.expr, subject: str) -> None:
+        """Raise TransformError unless the enclosing expression evaluates `node` exactly once."""
+        error = self.normalizer.parser.error
+        if any(isinstance(outer, NESTED_SCOPES) for outer in self.ancestors):
+            hint = "assign the query to a local first, and use that here"
+            raise error("Q707", f"{subject} is not supported inside a comprehension", node, hint)
+        if any(isinstance(outer, SHORT_CIRCUITS) for outer in self.ancestors):
+            hint = "move it to its own line, under an if statement if it is conditional"
+            raise error("Q707", f"{subject} cannot be conditionally evaluated in an expression", node, hint)

@@ -9,6 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.method_scope import MethodScope
 from quorate.language.database.query_parser import QueryParser
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
@@ -20,23 +21,26 @@ QUERY_EXPRS = {"count": f"sum(1 {ROW_SCAN})", "len": f"sum(1 {ROW_SCAN})", "exis
 """The supported query operations, as expressions over the map that represents a table."""
 
 
-def lower_property_queries(prop: Property, tables: Mapping[str, DatabaseTable]) -> Property:
+def lower_property_queries(model: type, prop: Property, tables: Mapping[str, DatabaseTable]) -> Property:
     """Return a property with its queries rewritten to read committed rows. Raises TransformError if unsupported."""
     lowered: dict[Callable[..., bool], Callable[..., Any]] = {
-        condition: _lower_predicate(condition, tables)
+        condition: _lower_predicate(model, condition, tables)
         for condition in prop.conditions
         if isinstance(condition, FunctionType) and not tables.keys().isdisjoint(referenced_names(condition.__code__))
     }
     return prop.with_conditions(lowered) if lowered else prop
 
 
-def _lower_predicate(condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:
+def _lower_predicate(model: type, condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:
     code = condition.__code__
     tree = find_function_def(condition)
     if tree is None:
         return condition
     used = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
-    rewriter = _PropertyQueryRewriter(QueryParser(code.co_filename, tables, {}), used)
+    # Subclasses inherit the lowered property, so it must read class constants at run time.
+    scope = MethodScope(model, condition, reads_class_constants=False)
+    scope.local_names |= {n.id for n in ast.walk(tree) if isinstance(n, ast.Name) and isinstance(n.ctx, ast.Store)}
+    rewriter = _PropertyQueryRewriter(QueryParser(code.co_filename, tables, {}, scope=scope), used)
     rewritten = rewriter.visit(copy.deepcopy(tree))
     if not rewriter.query_count:
         return condition
@@ -64,6 +68,8 @@ class _PropertyQueryRewriter(ast.NodeTransformer):
         self.query_count += 1
         table: Any = next(n for n in ast.walk(node) if isinstance(n, ast.Attribute) and n.attr == query.table)
         where = ast.Constant(True) if query.where is None else query.where
+        # The arguments of a query may contain further queries.
+        where = self.visit(where)
         lowered = parse_expr(QUERY_EXPRS[query.op], node, {"TABLE": table, "WHERE": where})
         # Explanations show the loop variables, so give them readable names where possible.
         readable = {"r_": "id", "row_": "row"}

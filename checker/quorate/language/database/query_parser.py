@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Mapping
+import enum
+import functools
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from quorate.data.errors import did_you_mean, join_names
-from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.unsupported_orm_hints import hint_for_method
+from quorate.language.database import conditions
+from quorate.language.database.declarations import Database, DatabaseTable, MariaDB, MySQL
+from quorate.language.database.method_scope import UNKNOWN, MethodScope
+from quorate.language.database.unsupported_orm_hints import KEYWORD_HINTS, UNLOCK_HINT, hint_for_method
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr
@@ -21,6 +25,17 @@ QUERYSET_METHODS = ("filter", "exclude", "all", "select_for_update", "select_for
 READ_METHODS = ("first", "get", "count", "exists")
 WRITE_METHODS = ("update", "delete", "create")
 ADVISORY_METHODS = ("advisory_lock", "try_advisory_lock", "session_lock", "try_session_lock", "session_unlock")
+ROW_METHODS = ("save", "update", "delete", "refresh_from_db")
+COLUMN_METHODS = ("filter", "exclude", "get", "update", "create")
+"""The methods that take columns or lookups as keywords, in addition to their `KEYWORDS`."""
+KEYWORDS: dict[str, tuple[str, ...]] = {
+    **dict.fromkeys((*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS, *ROW_METHODS, *ADVISORY_METHODS, "atomic"), ()),
+    "select_for_update": ("nowait", "skip_locked", "no_key", "of"),
+    "select_for_share": ("nowait", "skip_locked"),
+    "create": ("on_conflict",),
+    "save": ("update_fields",),
+}
+"""The options that each method of the query API accepts. The parser rejects all others."""
 ID_COLUMNS = ("id", "pk")
 ADVISORY_TABLE = "advisory_locks"
 """The name of the hidden table whose row locks model advisory locks."""
@@ -53,7 +68,9 @@ class TableQuery:
     `lock` is the behavior on a row that another client has locked, "share" for a shared lock, or None if no lock is
     requested. `values` holds the new column values, and `key` the id of an inserted row. `row` names the local on which
     a row method such as `save()` was called, if any. `strength` is the row lock mode: FOR UPDATE, FOR NO KEY UPDATE or
-    FOR SHARE. `session` marks a statement that acquires or releases a session-level advisory lock.
+    FOR SHARE. `session` marks a statement that acquires or releases a session-level advisory lock. `switches` holds
+    the lock options whose values are known only at run time, and `matches_many` marks a `get` that is not by a key.
+    Normalization removes both.
     """
 
     table: str
@@ -66,6 +83,8 @@ class TableQuery:
     row: str = ""
     strength: Literal["update", "no_key", "share"] = "update"
     session: Literal["", "lock", "unlock"] = ""
+    switches: tuple[ast.keyword, ...] = ()
+    matches_many: bool = False
 
     @property
     def is_read_only(self) -> bool:
@@ -85,6 +104,8 @@ class QueryParser:
 
     loop_vars: dict[str, str] = field(default_factory=dict)
     """The loop variable that iterates over each fetched result set."""
+    scope: MethodScope | None = None
+    db: Database | None = None
 
     def is_queryset(self, node: ast.expr) -> bool:
         """Return True if an expression only selects rows, without executing a statement."""
@@ -107,6 +128,8 @@ class QueryParser:
     def parse(self, node: ast.AST | None) -> TableQuery | None:
         """Return the query that an expression executes, or None. Raises TransformError for an invalid query."""
         match node:
+            case ast.Call(ast.Name("len" | "list"), [inner], []) if not self.is_queryset(inner):
+                return None
             case ast.Call(ast.Name("len"), [inner], []):
                 return self._parse_chain(inner, "len")
             case ast.Call(ast.Name("list"), [inner], []):
@@ -137,71 +160,148 @@ class QueryParser:
                     raise self.error("Q704", "this query set is never evaluated", calls[-1][1], hint)
                 return query
             case ast.Attribute(ast.Name()) if calls and calls[0][0] in ADVISORY_METHODS:
-                return self._parse_advisory_lock(*calls[0])
+                return self._parse_advisory_lock(*self._only_call(calls))
+            case ast.Attribute(ast.Name()) if calls and calls[0][0] == "advisory_unlock":
+                raise self.error("Q704", "an advisory_lock lasts until its transaction ends", calls[0][1], UNLOCK_HINT)
             case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row" and calls:
-                return self._parse_row_method(name, *calls[0])
+                return self._parse_row_method(name, *self._only_call(calls))
         return None
+
+    def _only_call(self, calls: list[tuple[str, ast.Call]]) -> tuple[str, ast.Call]:
+        if len(calls) > 1:
+            raise self.error(
+                "Q704", f"no call can be chained after .{calls[0][0]}()", calls[1][1], "write two statements"
+            )
+        return calls[0]
+
+    def keywords(self, name: str, call: ast.Call) -> dict[str, ast.expr]:
+        """Return the arguments of a call to the method `name`. Raises TransformError for any that it does not take."""
+        options, takes_columns = KEYWORDS[name], name in COLUMN_METHODS
+        usage = f"it takes {join_names([f'{option}=' for option in options])}" if options else f"write .{name}()"
+        if call.args and takes_columns:
+            hint = "write filter(status=...) for each condition, and exclude(...) to negate one"
+            raise self.error("Q704", f".{name}() takes only keyword arguments", call.args[0], hint)
+        if call.args:
+            raise self.error("Q704", f".{name}() takes no positional arguments", call.args[0], usage)
+        for keyword in call.keywords:
+            if keyword.arg is None:
+                hint = "write out each argument as name=value"
+                raise self.error("Q704", f".{name}() does not support ** arguments", keyword.value, hint)
+            if keyword.arg not in options and not takes_columns:
+                hint = KEYWORD_HINTS.get((name, keyword.arg)) or did_you_mean(keyword.arg, options) or usage
+                raise self.error("Q704", f".{name}() has no argument {keyword.arg}", call, hint)
+        return {str(keyword.arg): keyword.value for keyword in call.keywords}
+
+    def constant(self, node: ast.expr) -> Any:
+        """Return the value of a constant expression, or UNKNOWN."""
+        if self.scope is not None:
+            return self.scope.constant(node)
+        try:
+            return ast.literal_eval(node)
+        except ValueError:
+            return UNKNOWN
 
     def _apply_call(self, query: TableQuery, name: str, call: ast.Call) -> TableQuery:
         """Return `query` extended by the next method call of its chain."""
         table = self.tables[query.table]
-        kwargs = {str(keyword.arg): keyword.value for keyword in call.keywords}
-        if call.args and name in ("filter", "exclude", "get", "update", "create"):
-            hint = "write filter(status=...) for each condition, and exclude(...) to negate one"
-            raise self.error("Q704", f".{name}() takes only keyword arguments", call.args[0], hint)
         if query.op:
             raise self.error("Q704", f"no call can be chained after .{query.op}()", call, "write two statements")
+        if name not in (methods := (*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS)):
+            raise self.error("Q704", f"a table has no .{name}()", call, hint_for_method(name, methods))
+        kwargs = self.keywords(name, call)
+        if name in WRITE_METHODS:
+            query = self._without_lock(query, name, call)
         match name:
             case "all":
                 return query
             case "filter" | "exclude":
                 return replace(query, where=self._extend_where(query, kwargs, call, is_negated=name == "exclude"))
             case "get":
-                return replace(query, op=name, where=self._extend_where(query, kwargs, call) if kwargs else query.where)
-            case "select_for_update":
-                no_key = getattr(kwargs.get("no_key"), "value", False) is True
-                return replace(query, lock=self._parse_lock_mode(kwargs), strength="no_key" if no_key else "update")
-            case "select_for_share":
-                return replace(query, lock=self._parse_lock_mode(kwargs), strength="share")
+                where = self._extend_where(query, kwargs, call)
+                return replace(query, op=name, where=where, matches_many=not self._fixes_key(table, where))
+            case "select_for_update" | "select_for_share":
+                return self._parse_lock(query, name, call)
             case "update":
-                return replace(query, op=name, values=self._parse_values(table, kwargs, call))
+                return replace(query, op=name, values=self._parse_changes(table, kwargs, call))
             case "create":
-                conflict = kwargs.pop("on_conflict", None)
-                key = next((kwargs.pop(alias) for alias in ID_COLUMNS if alias in kwargs), None)
-                missing = [column for column in table.columns if column not in kwargs]
-                values = self._parse_values(table, kwargs, call) | {
-                    column: self._default_value(table, column, call) for column in missing
-                }
-                return replace(query, op=name, key=key, values=values, on_conflict=self._parse_on_conflict(conflict))
+                return self._parse_insert(query, kwargs, call)
             case "count":
                 # SQL rejects FOR UPDATE with an aggregate, so Django omits the lock.
-                return replace(query, op=name, lock=None)
-            case "first" | "exists" | "delete":
-                return replace(query, op=name)
-        hint = hint_for_method(name, ("filter", "exclude", "select_for_update", *READ_METHODS, *WRITE_METHODS))
-        raise self.error("Q704", f"a table has no .{name}()", call, hint)
+                return replace(query, op=name, lock=None, strength="update", switches=())
+        return replace(query, op=name)
 
-    @staticmethod
-    def _parse_lock_mode(kwargs: Mapping[str, ast.expr]) -> Literal["wait", "nowait", "skip"]:
-        enabled = [name for name, value in kwargs.items() if isinstance(value, ast.Constant) and value.value]
-        return "nowait" if "nowait" in enabled else "skip" if "skip_locked" in enabled else "wait"
+    def _without_lock(self, query: TableQuery, name: str, call: ast.Call) -> TableQuery:
+        """Drop the locking clause of a write, as Django does. Raises TransformError if that would ignore an option."""
+        if query.lock in ("nowait", "skip") or query.switches:
+            hint = f"lock the row with .first(), then {name} it in a second statement"
+            raise self.error("Q704", f"nowait= and skip_locked= have no effect on .{name}()", call, hint)
+        return replace(query, lock=None, strength="update")
+
+    def _parse_lock(self, query: TableQuery, name: str, call: ast.Call) -> TableQuery:
+        enabled, switches = set[str](), list[ast.keyword]()
+        for keyword in call.keywords:
+            value = self.constant(keyword.value)
+            if keyword.arg == "of":
+                if not isinstance(value, tuple | list) or any(item != "self" for item in value):
+                    hint = 'write of=("self",), or remove it: a query reads only one table'
+                    raise self.error("Q704", "of= can name only the queried table", keyword.value, hint)
+            elif value is UNKNOWN:
+                switches.append(keyword)
+            elif not isinstance(value, int | None):
+                raise self.error("Q704", f"{keyword.arg}= must be a Boolean", keyword.value, "write True or False")
+            if value is not UNKNOWN and value:
+                enabled.add(str(keyword.arg))
+        if {"nowait", "skip_locked"} <= enabled:
+            hint = "pass one of them; to choose at run time, write an if with one query in each branch"
+            raise self.error("Q704", "nowait= and skip_locked= cannot both be true", call, hint)
+        for option, system in (("no_key", MySQL), ("of", MariaDB)):
+            if option in enabled and isinstance(self.db, system):
+                raise self.error(
+                    "Q704", f"{type(self.db).__name__} does not support {option}=", call, f"remove {option}="
+                )
+        return replace(
+            query,
+            lock="nowait" if "nowait" in enabled else "skip" if "skip_locked" in enabled else "wait",
+            strength="share" if name == "select_for_share" else "no_key" if "no_key" in enabled else "update",
+            switches=tuple(switches),
+        )
+
+    def _parse_insert(self, query: TableQuery, kwargs: dict[str, ast.expr], call: ast.Call) -> TableQuery:
+        table = self.tables[query.table]
+        if query.where is not None:
+            raise self.error("Q704", "a condition has no effect on .create()", call, "call create on the table itself")
+        conflict = self._parse_on_conflict(kwargs.pop("on_conflict", None))
+        keys = [self._parse_python_value(table, "id", kwargs.pop(alias)) for alias in ID_COLUMNS if alias in kwargs]
+        if len(keys) > 1:
+            raise self.error("Q705", "id= and pk= name the same column", call, "remove pk=")
+        for column in kwargs:
+            self._check_column(table, column, call)
+        values = {column: self._parse_python_value(table, column, value) for column, value in kwargs.items()}
+        values |= {column: self._default_value(table, column, call) for column in table.columns if column not in kwargs}
+        key = next((key for key in keys if not conditions.is_null(key)), None)
+        return replace(query, op="create", key=key, values=values, on_conflict=conflict)
 
     def _parse_on_conflict(self, node: ast.expr | None) -> Literal["", "nothing", "update"]:
-        match node:
-            case None:
-                return ""
-            case ast.Constant("nothing" | "update" as action):
-                return action
-        raise self.error("Q704", "on_conflict= has an invalid value", node, 'write "nothing" or "update"')
+        if node is None:
+            return ""
+        match self.constant(node):
+            case "nothing":
+                return "nothing"
+            case "update":
+                return "update"
+        hint = 'write "nothing" or "update"; to choose at run time, write an if with one create in each branch'
+        raise self.error("Q704", "on_conflict= has an invalid value", node, hint)
 
     def _parse_advisory_lock(self, name: str, call: ast.Call) -> TableQuery:
         """Translate an advisory lock to a row lock in the hidden advisory table."""
         if ADVISORY_TABLE not in self.tables:
             hint = "declare their keys: Postgres(advisory=Int(1, 2)), or advisory=jobs for one lock per job"
             raise self.error("Q704", "this database has no advisory locks", call, hint)
-        if len(call.args) != 1:
-            raise self.error("Q704", "an advisory lock takes exactly one key", call, f"write self.db.{name}(1)")
-        key = self.lower_operand(self.tables[ADVISORY_TABLE], "id", call.args[0])
+        if len(call.args) != 1 or call.keywords or isinstance(call.args[0], ast.Starred):
+            raise self.error(
+                "Q704", "an advisory lock takes exactly one key, by position", call, f"write self.db.{name}(1)"
+            )
+        key = self._parse_python_value(self.tables[ADVISORY_TABLE], "id", call.args[0])
         where = parse_expr("(r_) == KEY", call, {"KEY": key})
         query = TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
         if name == "session_unlock":
@@ -212,24 +312,28 @@ class QueryParser:
         """Translate a method call on a previously fetched row to a query by its id."""
         table = self.tables[self.locals[row].table]
         query = TableQuery(table.name, "", parse_expr(f"r_ == {row}.id", call), row=row)
+        if name not in ROW_METHODS:
+            hint = did_you_mean(name, ROW_METHODS) or f"it has {', '.join(ROW_METHODS)}"
+            raise self.error("Q704", f"a row has no .{name}()", call, hint)
+        kwargs = self.keywords(name, call)
         match name:
             case "save":
-                fields = next((keyword.value for keyword in call.keywords if keyword.arg == "update_fields"), None)
-                names = [str(item.value) for item in getattr(fields, "elts", ()) if isinstance(item, ast.Constant)]
-                columns = names or [*table.columns]
-                return replace(
-                    query, op="update", values={column: parse_expr(f"{row}.{column}", call) for column in columns}
-                )
+                columns = self._parse_update_fields(table, kwargs.get("update_fields"), call)
+                values = {column: parse_expr(f"{row}.{column}", call) for column in columns}
+                return replace(query, op="update", values=values)
             case "update":
-                kwargs = {str(keyword.arg): keyword.value for keyword in call.keywords}
-                return replace(query, op="update", values=self._parse_values(table, kwargs, call))
-            case "delete":
-                return replace(query, op="delete")
-            case "refresh_from_db":
-                return replace(query, op="get")
-        methods = ("save", "update", "delete", "refresh_from_db")
-        hint = did_you_mean(name, methods) or f"it has {', '.join(methods)}"
-        raise self.error("Q704", f"a row has no .{name}()", call, hint)
+                return replace(query, op="update", values=self._parse_changes(table, kwargs, call))
+        return replace(query, op="delete" if name == "delete" else "get")
+
+    def _parse_update_fields(self, table: DatabaseTable, node: ast.expr | None, call: ast.Call) -> list[str]:
+        if node is None or (fields := self.constant(node)) is None:
+            return [*table.columns]
+        if not isinstance(fields, tuple | list | set | frozenset) or not all(isinstance(name, str) for name in fields):
+            hint = 'write update_fields=["status"]; to choose at run time, write an if with one save in each branch'
+            raise self.error("Q704", "update_fields= must be a constant list of column names", node, hint)
+        columns = [*fields] if isinstance(fields, tuple | list) else sorted(fields)
+        self._check_updated_columns(table, columns, call)
+        return columns
 
     # -- columns and values
 
@@ -237,51 +341,173 @@ class QueryParser:
         self, query: TableQuery, lookups: Mapping[str, ast.expr], call: ast.Call, *, is_negated: bool = False
     ) -> ast.expr | None:
         """Return the query's condition, conjoined with the lookups of one `filter`, `exclude` or `get` call."""
-        table, tests = self.tables[query.table], list[ast.expr]()
-        for name, value in lookups.items():
-            column, _, operator = name.partition("__")
-            if operator == "isnull" and isinstance(value, ast.Constant):
-                operator, value = ("" if value.value else "ne"), ast.copy_location(ast.Constant(None), value)
-            if operator not in LOOKUPS:
-                hint = did_you_mean(operator, [*filter(None, LOOKUPS)]) or "use gt, gte, lt, lte, ne, in or isnull"
-                raise self.error("Q705", f"unknown lookup __{operator}", call, hint)
-            self._check_column(table, column, call)
-            operand = "r_" if column in ID_COLUMNS else f"row_.{column}"
-            parts = {"VALUE": self.lower_operand(table, column, value)}
-            tests.append(parse_expr(f"({operand}) {LOOKUPS[operator]} VALUE", value, parts))
+        table = self.tables[query.table]
+        tests = [
+            test
+            for name, value in lookups.items()
+            for test in self._parse_lookup(table, name, value, call, is_negated=is_negated)
+        ]
         if not tests:
             return query.where
-        test = tests[0] if len(tests) == 1 else ast.copy_location(ast.BoolOp(ast.And(), tests), call)
-        test = ast.copy_location(ast.UnaryOp(ast.Not(), test), call) if is_negated else test
-        return test if query.where is None else ast.copy_location(ast.BoolOp(ast.And(), [query.where, test]), call)
+        test = conditions.conjoin(tests, call)
+        test = ast.copy_location(conditions.negate(test), call) if is_negated else test
+        return test if query.where is None else conditions.conjoin([query.where, test], call)
 
-    def _parse_values(
+    def _parse_lookup(
+        self, table: DatabaseTable, name: str, node: ast.expr, call: ast.Call, *, is_negated: bool
+    ) -> list[ast.expr]:
+        """Return the conjuncts of a lookup such as `stock__gt=0`."""
+        column, _, operator = name.partition("__")
+        if operator not in LOOKUPS and operator != "isnull":
+            hint = did_you_mean(operator, [*filter(None, LOOKUPS)]) or "use gt, gte, lt, lte, ne, in or isnull"
+            raise self.error("Q705", f"unknown lookup __{operator}", call, hint)
+        self._check_column(table, column, call)
+        operand = _column_reference(column, node)
+        if operator == "isnull":
+            is_null = self.constant(node)
+            if is_null is UNKNOWN:
+                wanted = self._parse_python_value(table, "", node)
+                return [parse_expr("(COLUMN == None) == WANTED", node, {"COLUMN": operand, "WANTED": wanted})]
+            if not isinstance(is_null, int):
+                raise self.error("Q705", f"{name}= must be a Boolean", node, "write True or False")
+            operator, node = ("" if is_null else "ne"), ast.copy_location(ast.Constant(None), node)
+        if operator in ("gt", "gte", "lt", "lte"):
+            table.order_ids(column)
+        if operator == "in":
+            value = self._parse_python_value(table, column, node)
+            if isinstance(value, ast.List | ast.Tuple | ast.Set):
+                # Django removes None from the list.
+                value.elts = [item for item in value.elts if not conditions.is_null(item)]
+                if not value.elts:
+                    return [ast.copy_location(ast.Constant(False), node)]
+        else:
+            value = self._parse_sql_value(table, column, node)
+        is_nullable = functools.partial(self._is_nullable, table)
+        return conditions.compare(operand, LOOKUPS[operator], value, is_nullable, is_negated=is_negated)
+
+    def _fixes_key(self, table: DatabaseTable, where: ast.expr | None) -> bool:
+        """Return True if at most one row can satisfy a condition, because it fixes the id or a unique key."""
+        fixed, pending = set[str](), [where]
+        while pending:
+            match pending.pop():
+                case ast.BoolOp(ast.And(), conjuncts):
+                    pending += conjuncts
+                case ast.Compare(column, [ast.Eq()], [value]) if not conditions.reads_row(value):
+                    if not (self._is_nullable(table, column) and self._is_nullable(table, value)):
+                        fixed.add(ast.unparse(column).removeprefix("row_."))
+        return any(fixed.issuperset(key) for key in (("r_",), *table.unique))
+
+    def _is_nullable(self, table: DatabaseTable, node: ast.expr) -> bool:
+        """Return False if an operand of a query on `table` is known never to be None."""
+        match node:
+            case ast.Name("r_") | ast.BinOp() | ast.UnaryOp() | ast.Compare():
+                return False
+            case ast.Attribute(ast.Name("row_"), column):
+                return isinstance(table.columns[column], Option)
+            case ast.Attribute(ast.Name(name), column) if self.locals.get(name, LiveLocal("value")).kind == "row":
+                return isinstance(self.tables[self.locals[name].table].columns.get(column), Option)
+            case ast.Name(name) if name in self.locals:
+                return isinstance(self.locals[name].type, Option)
+            case ast.Name(name) if name in self.constants:
+                return self.constants[name] is None
+        if (value := self.constant(node)) is not UNKNOWN:
+            return value is None
+        declared = None if self.scope is None else self.scope.declaration(node)
+        return declared is None or isinstance(declared, Option)
+
+    def _parse_changes(
         self, table: DatabaseTable, kwargs: Mapping[str, ast.expr], call: ast.Call
     ) -> dict[str, ast.expr]:
-        for column in kwargs:
-            self._check_column(table, column, call)
-        return {column: self.lower_operand(table, column, value) for column, value in kwargs.items()}
+        """Return the new column values of an UPDATE."""
+        self._check_updated_columns(table, [*kwargs], call)
+        is_nullable = functools.partial(self._is_nullable, table)
+        return {
+            column: conditions.propagate_null(self._parse_sql_value(table, column, value), is_nullable)
+            for column, value in kwargs.items()
+        }
 
-    def _check_column(self, table: DatabaseTable, column: str, call: ast.Call) -> None:
+    def _check_updated_columns(self, table: DatabaseTable, columns: list[str], call: ast.Call) -> None:
+        if not columns:
+            raise self.error("Q704", "this update sets no column", call, "name a column, or remove the statement")
+        for column in columns:
+            if column in ID_COLUMNS:
+                raise self.error("Q705", "the id of a row cannot be updated", call, "delete the row and create another")
+            self._check_column(table, column, call)
+
+    def _check_column(self, table: DatabaseTable, column: str, node: ast.expr) -> None:
         if column not in table.columns and column not in ID_COLUMNS:
             hint = did_you_mean(column, table.columns) or f"it has {join_names([*table.columns])}"
-            raise self.error("Q705", f"{table.name} has no column {column}", call, hint)
+            raise self.error("Q705", f"{table.name} has no column {column}", node, hint)
+
+    def _parse_python_value(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
+        """Lower an operand that cannot refer to the current row."""
+        if any(map(_is_column_call, ast.walk(node))):
+            hint = "read the row first and pass the value of its column"
+            raise self.error("Q705", "F() is supported only in update() and in comparisons", node, hint)
+        return self.lower_operand(table, column, node)
+
+    def _parse_sql_value(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
+        """Lower an operand in which `F("stock")` denotes that column of the current row."""
+        rewriter = _ColumnRefRewriter(functools.partial(self._parse_column_call, table))
+        value: ast.expr = rewriter.visit(self.lower_operand(table, column, node))
+        for operand in conditions.sql_operands(value):
+            nested = (child for child in ast.walk(operand) if child is not operand and isinstance(child, ast.Attribute))
+            if any(ast.unparse(child.value) == "row_" and self._is_nullable(table, child) for child in nested):
+                hint = "use it only with +, -, *, // and %, or read the row first"
+                raise self.error("Q705", "F() of a nullable column is supported only in arithmetic", node, hint)
+        return value
+
+    def _parse_column_call(self, table: DatabaseTable, call: ast.Call) -> ast.expr:
+        column = self.constant(call.args[0]) if len(call.args) == 1 and not call.keywords else UNKNOWN
+        if not isinstance(column, str):
+            raise self.error("Q705", "F() takes one constant column name", call, 'write F("stock")')
+        self._check_column(table, column, call)
+        return _column_reference(column, call)
 
     def lower_operand(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
-        """Lower a column operand: a string becomes its enum member, a row its id, and `F("stock")` that column."""
-        kind = table.columns.get(column)
-        members = kind.of if isinstance(kind, Option) else kind
+        """Return a copy of a column's operand in which strings are enum members, and rows and row numbers are ids."""
+        node = copy.deepcopy(node)
         match node:
-            case ast.Constant(str(text)) if isinstance(members, Members):
+            case ast.List() | ast.Tuple() | ast.Set():
+                node.elts = [self.lower_operand(table, column, item) for item in node.elts]
+                return node
+            case ast.IfExp():
+                node.body, node.orelse = (self.lower_operand(table, column, arm) for arm in (node.body, node.orelse))
+                return node
+            case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row":
+                return parse_expr(f"{name}.id", node)
+        return self._lower_constant(table, column, self.constant(node), node) or node
+
+    def _lower_constant(self, table: DatabaseTable, column: str, value: Any, node: ast.expr) -> ast.expr | None:
+        """Return the expression for a constant operand, or None if the operand needs no translation."""
+        kind = table.columns.get(column) if column not in ID_COLUMNS else table.id
+        members = kind.of if isinstance(kind, Option) else kind
+        match value:
+            case None:
+                return node if conditions.is_null(node) else ast.copy_location(ast.Constant(None), node)
+            case enum.Enum() | bool():
+                return None
+            case str(text) if isinstance(members, Members):
                 matches = [m for m in members.members if text in (m.value, m.name)]
                 if not matches:
                     choices = [str(m.value if isinstance(m.value, str) else m.name) for m in members.members]
                     hint = did_you_mean(text, choices) or f"write {' or '.join(map(repr, choices))}"
                     raise self.error("Q705", f"{text!r} is not a value of {column}", node, hint)
                 return self.bind_constant(matches[0], node)
-            case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row":
-                return parse_expr(f"{name}.id", node)
-        return _ColumnRefRewriter().visit(copy.deepcopy(node))  # type: ignore[no-any-return]
+            case int(number) if self.scope is not None and (target := table.counted_table(column)) is not None:
+                if not target.has_row_number(number):
+                    hint = "rows are numbered from 1 to count="
+                    raise self.error("Q705", f"{target.name} has no row {number}", node, hint)
+                target.order_ids("id")
+                ids = f"{self.scope.self_name}.{target.name}_id"
+                return parse_expr(f"min(i_ for i_ in {ids} if i_.index == {number - 1})", node)
+            case tuple() | list() | set() | frozenset():
+                items = [*value] if isinstance(value, tuple | list) else sorted(value, key=repr)
+                lowered = [self._lower_constant(table, column, item, node) for item in items]
+                if any(lowered) or not items:
+                    elements = [new or self.bind_constant(item, node) for new, item in zip(lowered, items, strict=True)]
+                    return ast.copy_location(ast.List(elements, ast.Load()), node)
+        return None
 
     def bind_constant(self, value: Any, node: ast.expr) -> ast.expr:
         """Return a generated name that refers to `value`, which has no name in the user's source."""
@@ -299,11 +525,19 @@ class QueryParser:
         return TransformError(code, message, node, self.path, hint)
 
 
+def _column_reference(column: str, origin: ast.expr) -> ast.expr:
+    return parse_expr("r_" if column in ID_COLUMNS else f"row_.{column}", origin)
+
+
+def _is_column_call(node: ast.AST) -> bool:
+    return isinstance(node, ast.Call) and ast.unparse(node.func).rpartition(".")[2] == "F"
+
+
 class _ColumnRefRewriter(ast.NodeTransformer):
-    """A pass that replaces `F("stock")` with that column of the current row."""
+    """A pass that replaces each `F(...)` call with the result of `lower`."""
+
+    def __init__(self, lower: Callable[[ast.Call], ast.expr]) -> None:
+        self.lower = lower
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
-        match node:
-            case ast.Call(ast.Name("F"), [ast.Constant(str(column))], []):
-                return parse_expr("r_" if column in ID_COLUMNS else f"row_.{column}", node)
-        return self.generic_visit(node)
+        return self.lower(node) if _is_column_call(node) else self.generic_visit(node)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ast
 import dataclasses
+from collections.abc import Iterator
 
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
+from quorate.language.database.helper_inlining import is_helper_return
 from quorate.language.database.live_locals import TransactionMethod
 from quorate.language.database.program_points import ProgramPoint, StepOperation
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
@@ -102,6 +104,20 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         self.entered_loops.pop()
         return statements
 
+    def lower_jump(self, node: Jump, block: Continuation) -> list[ast.stmt]:
+        """Emit a jump. The `return` of an inlined helper continues after the call."""
+        if not is_helper_return(node):
+            return super().lower_jump(node, block)
+        statements: list[ast.stmt] = []
+        while block.kind != "try" or block.node.handlers:
+            cleanup = self.emit_block_exit(block, node)
+            statements += cleanup.statements
+            if not cleanup.falls_through:
+                return statements
+            assert block.outer is not None
+            block = block.outer
+        return statements + self.lower_step_from(block.outer)
+
     def emit_block_exit(self, block: Continuation, jump: Jump | None) -> StepFragment:
         """Release a savepoint, or end the step before the COMMIT of a transaction."""
         if block.kind != "transaction":
@@ -152,8 +168,15 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
             if block.kind == "try":
                 for handler in block.node.handlers:
                     if _catches(handler, raised):
-                        if is_aborted:
-                            hint = "wrap the statement in `with self.db.atomic():` to create a savepoint"
+                        rest = Continuation(tuple(handler.body), "branch", node, block.outer)
+                        if is_aborted and not self._has_statements_left(rest):
+                            # The server releases the locks at once, and the final COMMIT has nothing to commit.
+                            code += self.emit("self._rollback(W)", node)
+                        elif is_aborted:
+                            hint = (
+                                "use @autocommit and put the try around `with self.db.atomic():`; to continue the"
+                                " transaction instead, put that with inside the try, which creates a savepoint"
+                            )
                             problem = "the error aborts the transaction, so PostgreSQL rejects all later statements"
                             if ends_transaction:
                                 problem = (
@@ -161,12 +184,23 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
                                 )
                                 hint = "put the try around the transaction, and retry it"
                             raise self.parser.error("Q708", problem, node, hint)
-                        return code + self.lower_rest(
-                            Continuation(tuple(handler.body), "branch", node, block.outer), has_queried=True
-                        )
+                        return code + self.lower_rest(rest, has_queried=True)
             block = block.outer
         marker = f"{UNCAUGHT}{self.name} {raised[0]} {message if error in FAILURES else ''}"
         return code + self.emit(repr(marker), node) + self.emit_method_exit()
+
+    def _has_statements_left(self, block: Continuation) -> bool:
+        """Return True if `block` may run an SQL statement before the end of its transaction."""
+        code: list[ast.AST] = [*block.body]
+        if block.kind in ("while", "try"):
+            code += [block.node] if block.kind == "while" else block.node.handlers
+        nodes = (node for part in code for node in ast.walk(part))
+        if block.kind == "savepoint" or any(isinstance(node, ast.With) or self.is_query(node) for node in nodes):
+            return True
+        return block.kind != "transaction" and block.outer is not None and self._has_statements_left(block.outer)
+
+    def is_query(self, node: ast.AST) -> bool:
+        return isinstance(node, ast.Call) and not self.parser.is_queryset(node) and self.parser.parse(node) is not None
 
     def emit_savepoint(self, verb: str, block: Continuation) -> list[ast.stmt]:
         """Emit the `save`, `release` or `roll_back_to` operation for the savepoint of `block`."""
@@ -183,12 +217,9 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         """Return True if no query of the transaction can run before a savepoint."""
         transaction = savepoint.transaction
         assert transaction is not None
-        line = savepoint.node.lineno
-        return not any(
-            isinstance(node, ast.While) or (node.lineno < line and self.parser.parse(node) is not None)
-            for node in ast.walk(transaction.node)
-            if isinstance(node, ast.While | ast.Call)
-        )
+        nodes = [*_preorder(transaction.node)]
+        earlier = nodes[: nodes.index(savepoint.node)]
+        return not any(isinstance(node, ast.While) for node in nodes) and not any(map(self.is_query, earlier))
 
     # -- step boundaries
 
@@ -221,10 +252,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
     def has_step_boundary(self, node: ast.stmt) -> bool:
         """Return True if a statement contains a query, a `with`, a `try`, a `while` or a jump."""
         boundaries = ast.With | ast.Try | ast.Return | ast.Raise | ast.While | ast.Break | ast.Continue
-        return any(
-            isinstance(child, boundaries) or (isinstance(child, ast.Call) and self.parser.parse(child) is not None)
-            for child in ast.walk(node)
-        )
+        return any(isinstance(child, boundaries) or self.is_query(child) for child in ast.walk(node))
 
 
 def sql_verb(query: TableQuery) -> str:
@@ -233,6 +261,13 @@ def sql_verb(query: TableQuery) -> str:
         return "advisory lock"
     verb = {"create": "INSERT", "update": "UPDATE", "delete": "DELETE"}.get(query.op, "SELECT")
     return f"{verb} FOR UPDATE" if query.lock in ("wait", "nowait", "skip") and verb == "SELECT" else verb
+
+
+def _preorder(node: ast.AST) -> Iterator[ast.AST]:
+    """Yield the nodes of a tree in program order, which differs from line order if helpers are inlined."""
+    yield node
+    for child in ast.iter_child_nodes(node):
+        yield from _preorder(child)
 
 
 def _exception_name(node: ast.Raise) -> str:

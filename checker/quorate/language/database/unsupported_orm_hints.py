@@ -31,6 +31,15 @@ METHOD_HINTS = {
     "extra": "express it with filter, update and the other supported methods",
     "using": "remove it: a model has only one database",
 }
+KEYWORD_HINTS = {
+    ("atomic", "savepoint"): "remove it; for savepoint=False inside a transaction, remove the with",
+    ("atomic", "durable"): "remove it: an outermost block always commits",
+    ("save", "force_insert"): "write create(...)",
+    ("refresh_from_db", "fields"): "remove it, or read the row into another local and copy those columns",
+}
+UNLOCK_HINT = (
+    "write self.db.session_lock(key) and self.db.session_unlock(key), or take the lock inside `with self.db.atomic():`"
+)
 
 
 def hint_for_method(name: str, supported: Iterable[str]) -> str:

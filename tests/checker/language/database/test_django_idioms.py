@@ -36,7 +36,7 @@ REFUSED = {
     "self.jobs[j].status = Status.TAKEN": ("Q704", "self.jobs[j]"),
     "self.jobs.filter(state=1).delete()": ("Q705", "self.jobs.filter(state=1)"),
     "self.jobs.filter(status='old').delete()": ("Q705", "'old'"),
-    "self.helper(j)": ("Q706", "self.helper(j)"),
+    "self.helper(j, j)": ("Q706", "self.helper(j, j)"),
     "return self.jobs.first()": ("Q706", "return self.jobs.first()"),
     "with open('jobs'): self.jobs.delete()": ("Q706", "open('jobs')"),
     "x = self.done == 0 and self.jobs.exists()": ("Q707", "self.jobs.exists()"),
