@@ -12,12 +12,13 @@ from quorate.data.errors import DeclarationError, Diagnostic
 from quorate.language.actions import action
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
+from quorate.language.database.dialects import serializable
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.helper_inlining import InlinedAttributes, overrides_inlined
 from quorate.language.database.non_transactional_access import check_table_access
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
-from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
@@ -123,6 +124,7 @@ class _DatabaseBuilder:
                 max(splitter.max_savepoint_depth for splitter in splitters) + 1,
             ),
             is_serializable=any(level.is_serializable for level in levels),
+            key_columns=serializable.key_columns(_serializable_queries(splitters)),
             has_one_writer=any(level.has_one_writer for level in levels),
             locks_scans=any(level.locks_scans for level in levels),
         )
@@ -135,6 +137,9 @@ class _DatabaseBuilder:
             declare(self.model, "_lost", Int(0, self.schema.db.lost_commits, init=0, hidden=True))
         for table in self.schema.tables.values():
             variables.declare_table(table)
+        if traits.is_serializable:
+            for name, value in serializable.declarations(self.clients.type, self.schema.tables, traits.key_columns):
+                declare(self.model, name, value)
         for splitter in splitters:
             for name, local in splitter.locals.items():
                 variables.declare_local(f"_{splitter.name}_{name}", local)
@@ -145,6 +150,7 @@ class _DatabaseBuilder:
         declare(self.model, "_step_labels", _step_labels(steps))
         inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
         declare(self.model, "_inlined", InlinedAttributes(inlined))
+        declare(self.model, "_possible_aborts", {step.name for _, step in steps if step.is_possible_abort})
         declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
 
     def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:
@@ -168,12 +174,19 @@ class _DatabaseBuilder:
 
     def _add_action(self, splitter: TransactionSplitter, step: TransactionStep) -> None:
         types = {**splitter.method.arguments, "done": Bool()}
-        arguments = {name: types[name] for name in (splitter.client, *step.arguments)}
+        arguments = {name: types[name] for name in (splitter.client, *step.arguments)} | {**step.choices}
         parameters, names = ", ".join([splitter.self_name, *arguments]), splitter.parser.constants
         body = _compile_method(step.name, parameters, step.body, step.node, names, splitter.method.body)
-        fair = splitter.method.fair
+        fair = None if step.is_possible_abort else splitter.method.fair
         decorator = action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)
         declare(self.model, step.name, decorator(body))
+
+
+def _serializable_queries(splitters: list[TransactionSplitter]) -> list[TableQuery]:
+    points = (
+        point for splitter in splitters if splitter.isolation.is_serializable for point in splitter.points.values()
+    )
+    return [point.op for point in points if isinstance(point.op, TableQuery)]
 
 
 def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> dict[str, str]:
@@ -183,6 +196,7 @@ def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> di
         kind = re.match(r"begin|commit\d*_lost|commit|", step.name.removeprefix(f"{splitter.name}_"))
         assert kind is not None
         prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
+        prefix = f"possible abort at {prefix}" if step.is_possible_abort else prefix
         label = f"{prefix}line {step.node.lineno} in {splitter.name}"
         counts[label] += 1
         labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import ast
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from quorate.language.database.query_parser import TableQuery
+from quorate.language.declarations import Declaration
 from quorate.language.transform.continuations import Continuation
 
 IDLE = "idle"
@@ -31,3 +33,6 @@ class TransactionStep:
     arguments: tuple[str, ...]
     body: list[ast.stmt]
     node: Any
+    choices: Mapping[str, Declaration] = field(default_factory=dict)
+    """Further parameters, which stand for choices of the server."""
+    is_possible_abort: bool = False

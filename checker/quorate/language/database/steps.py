@@ -6,11 +6,11 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from quorate.language.database.dialects import serializable
+from quorate.language.database.dialects import serializable_templates
 from quorate.language.database.live_locals import LocalPromoted
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
-from quorate.language.database.query_parser import TableQuery
-from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.split_transaction import TransactionSplitter, sql_verb
 from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter
 from quorate.language.database.step_globals import in_sql_, require_, title_
@@ -72,7 +72,10 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
         done |= {point.label for point in pending}
         steps += [step for point in pending for step in _steps_at(splitter, point)]
     if writer is not None:
-        steps.insert(0, writer.build_step(prologue, has_predecessor=writer.point.label in splitter.successor_labels))
+        has_predecessor = writer.point.label in splitter.successor_labels
+        steps.insert(0, writer.build_step(prologue, has_predecessor=has_predecessor))
+        if has_predecessor or writer.can_wait:
+            steps[1:1] = _possible_aborts(splitter, writer.point)
     return steps
 
 
@@ -113,13 +116,35 @@ def _save_arguments(splitter: TransactionSplitter) -> list[ast.stmt]:
 
 
 def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
-    """Return the step at a program point, plus a lost-connection variant for a COMMIT if enabled."""
-    steps = [_normal_step(splitter, point)]
+    """Return the step at a program point, plus its variants: a possible abort and a lost COMMIT."""
+    steps = [_normal_step(splitter, point), *_possible_aborts(splitter, point)]
     if point.op == "commit" and splitter.loses_commits:
-        body = splitter.emit(_pc_guard(point), point.node) + _scope(splitter, point).statements(lost_commit)
+        body = splitter.emit(_pc_guard(point), point.node)
+        if splitter.isolation.is_serializable:
+            body += splitter.emit("require_(not (done and self._must_abort(W)))", point.node)
+        body += _scope(splitter, point).statements(lost_commit)
         failure = splitter.emit_failure(point.block.outer, "lost", point.node)
         steps.append(TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node))
     return steps
+
+
+def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
+    """Return the step in which a statement or COMMIT fails because of conflicts that only some query plans find."""
+    if not splitter.isolation.is_serializable:
+        return []
+    verb, notes = "COMMIT", list[ast.stmt]()
+    if isinstance(point.op, TableQuery) and point.op.table != ADVISORY_TABLE:
+        writer = _make_writer(splitter, point)
+        if point.block.transaction is None and not writer.can_wait:
+            return []
+        assert writer.tracking is not None
+        verb, notes = sql_verb(point.op), writer.tracking.note_write()
+    elif point.op != "commit":
+        return []
+    body = _scope(splitter, point).statements(serializable_templates.require_may_abort, LABEL=point.label)
+    body += splitter.emit(f'title_(self, "{verb} (possible abort)")', point.node)
+    body += notes + splitter.emit_failure(point.block, "serialize", point.node)
+    return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_possible_abort=True)]
 
 
 def _scope(splitter: TransactionSplitter, point: ProgramPoint) -> TemplateScope:
@@ -140,7 +165,7 @@ def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> Transact
         body = scope.statements(commit, DONE=splitter.lower_rest(point.block.outer, has_queried=True))
         if splitter.isolation.is_serializable:
             failure = splitter.emit_failure(point.block, "serialize", point.node)
-            body = scope.statements(serializable.fail_if_refused, SERIALIZE=failure, DONE=body)
+            body = scope.statements(serializable_templates.commit_or_abort, SERIALIZE=failure, DONE=body)
         guard += splitter.emit('title_(self, "COMMIT")', point.node)
         return TransactionStep(point.label, (), [*guard, *body], point.node)
     if point.op == "turn":

@@ -25,6 +25,7 @@ class DatabaseTraits:
     """The savepoint numbers in use. Savepoint 0 serves to roll back a single statement."""
 
     is_serializable: bool
+    key_columns: serializable.KeyColumns
     has_one_writer: bool
     locks_scans: bool
 
@@ -38,7 +39,7 @@ def helper_methods(
     """
     writer = _HelperWriter(tables, references, traits, origin)
     if traits.is_serializable:
-        yield from writer.conflict_methods()
+        yield from writer.conflicts.methods()
     for name in tables:
         yield from writer.table_methods(name)
     for number in traits.savepoints:
@@ -54,6 +55,7 @@ class _HelperWriter:
     ) -> None:
         self.tables, self.references, self.traits = tables, references, traits
         self.scope = TemplateScope(origin)
+        self.conflicts = serializable.ConflictTracking(origin, tables, traits.key_columns)
         self.table_scopes = {name: self.scope.bind(TABLE=name) for name in tables}
 
     def method(self, name: str, body: list[ast.stmt]) -> ast.FunctionDef:
@@ -61,12 +63,6 @@ class _HelperWriter:
 
     def per_table(self, code: Template, **parts: Part) -> list[ast.stmt]:
         return [node for table in self.table_scopes.values() for node in table.statements(code, **parts)]
-
-    def conflict_methods(self) -> Iterator[ast.FunctionDef]:
-        tests = [table.expression(serializable.has_old_version) for table in self.table_scopes.values()]
-        in_any_table = tests[0] if len(tests) == 1 else ast.copy_location(ast.BoolOp(ast.Or(), tests), tests[0])
-        yield self.scope.function(serializable.define_has_old, IN_ANY_TABLE=in_any_table)
-        yield self.scope.function(serializable.define_is_refused, PIVOT_CHECKS=self.per_table(serializable.pivot_check))
 
     def table_methods(self, name: str) -> Iterator[ast.FunctionDef]:
         table = self.table_scopes[name]
@@ -90,7 +86,7 @@ class _HelperWriter:
 
     def commit(self) -> list[ast.stmt]:
         traits = self.traits
-        code = self.per_table(serializable.mark_conflicts) if traits.is_serializable else []
+        code = self.conflicts.before_commit() if traits.is_serializable else []
         drop = templates.drop_pending_without_snapshot if traits.has_snapshots else templates.drop_pending
         for name, table in self.table_scopes.items():
             before = table.statements(sqlite.outdate_snapshots) if traits.has_one_writer else []
@@ -101,8 +97,6 @@ class _HelperWriter:
                 )
             drop_pending = [] if traits.locks_scans else table.statements(drop)
             code += table.statements(templates.commit, BEFORE_WRITE=before, DROP_PENDING=drop_pending)
-        if traits.is_serializable:
-            code += self.per_table(serializable.retain_reads)
         return code
 
     def rollback(self) -> list[ast.stmt]:
@@ -131,5 +125,5 @@ class _HelperWriter:
         if traits.has_one_writer:
             code += self.scope.statements(sqlite.release_write_lock)
         if traits.is_serializable:
-            code += self.per_table(serializable.clear_read_sets) + self.scope.statements(serializable.clear_flags)
+            code += self.conflicts.end_transaction()
         return code

@@ -37,8 +37,6 @@ class DatabaseVariables:
         if self.traits.has_one_writer:
             self.declare_server_var("_writer", Option(self.client, init=None))
             self.declare_server_var("_outdated", Set(self.client, init=set()))
-        for name in ("_strict", "_stale", "_doomed") if self.traits.is_serializable else ():
-            self.declare_server_var(name, Set(self.client, init=set()))
 
     def declare_table(self, table: DatabaseTable) -> None:
         """Declare a table with the locks, uncommitted writes, savepoints and old versions of its rows."""
@@ -52,8 +50,7 @@ class DatabaseVariables:
         self.declare(f"_{name}_change", change)
         self.declare_server_var(f"_{name}_new", Map(table.id, Option(change), init=None))
         self.declare_server_var(f"_{name}_lock", Map(table.id, Option(self.client), init=None))
-        for suffix in ("todo", "read", "watched", "risky") if self.traits.is_serializable else ("todo",):
-            self.declare_server_var(f"_{name}_{suffix}", Map(self.client, Set(table.id), init=set()))
+        self.declare_server_var(f"_{name}_todo", Map(self.client, Set(table.id), init=set()))
         if self.references.is_referenced(name):
             self.declare_server_var(f"_{name}_strong", Map(table.id, Bool(), init=False))
         if self.references.is_referenced(name) or self.traits.locks_scans:

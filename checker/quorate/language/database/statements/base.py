@@ -7,7 +7,7 @@ import functools
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from quorate.language.database.dialects import serializable
+from quorate.language.database.dialects import serializable, serializable_templates
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.query_parser import TableQuery
 from quorate.language.database.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
@@ -51,14 +51,21 @@ class BaseStatementWriter:
         self.failures = {
             error: splitter.emit_failure(point.block, error, self.node) for error in self._possible_failures()
         }
+        if "missing" in self.failures and (splitter.isolation.has_snapshot or not query.is_read_only):
+            # The client raises DoesNotExist after the statement has succeeded.
+            self.failures["missing"] = commit + self.failures["missing"]
         can_fail = any(error in self.failures for error in CONSTRAINT_FAILURES)
         self.needs_undo = (
             splitter.isolation.undoes_statements and can_fail and not (autocommit and not query.on_conflict)
         )
         if self.needs_undo:
             self.done = self.emit("self._release0(W)") + self.done
+        self.tracking = None
         if splitter.isolation.is_serializable:
-            self.done = self.fill(serializable.fail_if_refused, DONE=self.done)
+            result = self.expr(self.result) if self.result else None
+            self.tracking = serializable.StatementTracking(self.scope, query, self.where, result)
+            if autocommit:
+                self.done = self.fill(serializable_templates.commit_or_abort, DONE=self.done)
 
     def _possible_failures(self) -> list[str]:
         """Return the keys of `FAILURES` that this statement can raise."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-from typing import Any
 
 from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.program_points import IDLE, TransactionStep
@@ -38,7 +37,8 @@ class StatementWriter(InsertWriter):
             guards += [f"require_({pc_tests[0]} or {test})" for test in same_args]
         title = self.emit(f'title_(self, "{sql_verb(self.query)}")')
         statements = [*self.emit(*guards), *title, *setup, *body, *self.done]
-        return TransactionStep(label, arguments, statements, self.node)
+        choices = {serializable.WITNESS: self.table.id} if self.tracking and self.tracking.needs_witness else {}
+        return TransactionStep(label, arguments, statements, self.node, choices)
 
     def emit_setup(self) -> list[ast.stmt]:
         """Emit the code that runs once when the statement starts, and not again after a lock wait."""
@@ -47,9 +47,7 @@ class StatementWriter(InsertWriter):
         keeps_result = not self.result or self.target == self.query.row
         reset = "pass" if keeps_result else f"{self.result} = {self.splitter.default_of(self.target)}"
         mark = [] if self.needs_write_lock else self.mark_rows()
-        read = []
-        if self.splitter.isolation.is_serializable and self.query.op != "create":
-            read = self.fill(serializable.record_read, IS_READ=_id_condition(self.where) or ast.Constant(True))
+        read = self.tracking.at_start() if self.tracking else []
         sql = [] if self.query.op == "create" else self.emit_sql_hint()
         savepoint = "self._save0(W)" if self.needs_undo else "pass"
         return [*sql, *self.emit(snapshot, reset), *self.or_pass(read), *self.or_pass(mark), *self.emit(savepoint)]
@@ -66,6 +64,7 @@ class StatementWriter(InsertWriter):
         if self.query.op == "create":
             return acquire + self.emit_insert()
         scan = self.emit_select() if self.query.is_read_only else self.emit_locking_scan()
+        scan += self.tracking.after_scan() if self.tracking else []
         return [*acquire, *scan, *self.report_result()]
 
     def mark_rows(self) -> list[ast.stmt]:
@@ -94,13 +93,3 @@ class StatementWriter(InsertWriter):
         else:
             effect = self.count_row()
         return self.emit("found_ = False") + self.fill(templates.scan_matches, EFFECT=effect)
-
-
-def _id_condition(where: Any) -> ast.expr | None:
-    """Return the conjunct of `where` that selects a single row by id, or None."""
-    match where:
-        case ast.BoolOp(ast.And(), conjuncts):
-            return next((condition for part in conjuncts if (condition := _id_condition(part)) is not None), None)
-        case ast.Compare(ast.Name("r_"), [ast.Eq()], _):
-            return where
-    return None
