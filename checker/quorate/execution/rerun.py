@@ -177,7 +177,8 @@ class _Rerunner:
             constraint = None if result.state is None else violated_constraint(self.model, result.state)
             if constraint is not None:
                 reason, cut = reasons.DroppedByConstraint(constraint), True
-            return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut)
+            label = step_label(self.model, step.action)
+            return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut, label)
         receives = any(decl.name == step.action and decl.message is not None for decl in self.model.actions)
         is_loss = step.action in loss_actions(self.model.variables)
         reason = NoSuchMessage() if receives or is_loss else ArgumentsUnavailable()
@@ -259,7 +260,7 @@ class _Rerunner:
             if not results or any(step.fault for _, step in results) or all(step.state is None for _, step in results):
                 step = StepData(fault.action, fault.arguments, {})
                 return self._diagnose_step([run], step, len(run.states))
-            return self._not_reproduced(run, reasons.NoLongerFails(fault.action))
+            return self._not_reproduced(run, reasons.NoLongerFails(fault.transaction or fault.action))
         conditions = list(self._named_conditions(fault.action, run))
         if not conditions:
             raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action or property", fault.action))
@@ -325,7 +326,7 @@ class _Rerunner:
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "for this execution"))
         loop = self.recorded.loop
         if loop is not None and (action := self._starved_action(run, loop)) is not None:
-            return self._not_reproduced(run, reasons.LoopIsUnfair(action))
+            return self._not_reproduced(run, reasons.LoopIsUnfair(step_label(self.model, action)))
         return Still(with_explanation(self.trace(run, prop.kind, prop.name, loop=loop), None, describe_note(violation)))
 
     # -- lassos
@@ -347,7 +348,7 @@ class _Rerunner:
         if not lasso.is_violated:
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "for this execution"))
         if (action := self._starved_action(run, loop)) is not None:
-            return self._not_reproduced(run, reasons.LoopIsUnfair(action))
+            return self._not_reproduced(run, reasons.LoopIsUnfair(step_label(self.model, action)))
         return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain(), loop=loop))
 
     def _starved_action(self, run: Execution, loop: int) -> str | None:

@@ -32,6 +32,7 @@ class Blocked:
     """Step `number` can no longer be taken. `trace` is the replayed trace up to that step.
 
     `reason` describes the obstacle at `span`. `cut` is True if the obstacle is a bound or a state constraint.
+    `label`, if set, is displayed instead of `action`.
     """
 
     trace: Trace
@@ -41,6 +42,7 @@ class Blocked:
     why: BlockedReason
     span: Span | None = None
     cut: bool = False
+    label: str = ""
     name = "blocked"
 
     @property

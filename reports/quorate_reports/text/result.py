@@ -237,7 +237,9 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         write_property_groups(page, result.properties, verbose=verbose)
     lines = scope_lines(result, page.width - 2)
     if result.walks is None and isinstance(result.verdict, Inconclusive):
-        largest = max(result.growth, key=lambda growth: growth.values[-1], default=None)
+        # The model cannot bound a variable that the database generated.
+        declared = (growth for growth in result.growth if growth.label == growth.variable)
+        largest = max(declared, key=lambda growth: growth.values[-1], default=None)
         if largest is not None and largest.values[-1] > 1:
             lines.append(printable(describe_note(LargestVariable(largest.variable))))
     if lines:

@@ -21,6 +21,6 @@ class Shop(Model):
 def test_table_is_created_after_the_tables_that_it_references():
     model = Shop()
     setup = build_sessions(model, model.initial_states()[0], []).setup
-    created = [line.split()[2] for line in setup if line.startswith("CREATE")]
-    assert any("REFERENCES orders" in line for line in setup)
+    created = [line.split()[2].strip('"') for line in setup if line.startswith("CREATE")]
+    assert any('REFERENCES "orders"' in line for line in setup)
     assert created == ["accounts", "orders", "payments"]

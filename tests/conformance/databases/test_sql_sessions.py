@@ -1,12 +1,30 @@
 """Replaying the output of `quorate show --format sql` on a real server yields the same rows as the model."""
 
 import random
+import sqlite3
+import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing, nullcontext, suppress
 
 import pytest
 
-from quorate import F, Int, IntegrityError, Model, MySQL, Node, Postgres, Record, Var, autocommit, table, transaction
+from quorate import (
+    Bool,
+    F,
+    Int,
+    IntegrityError,
+    Model,
+    MySQL,
+    Node,
+    OperationalError,
+    Postgres,
+    Record,
+    SQLite,
+    Var,
+    autocommit,
+    table,
+    transaction,
+)
 from quorate.execution.sql_sessions import build_sessions
 from quorate.language.database.sql import sql_literal
 
@@ -57,7 +75,7 @@ def walk(model, draw, length):
     """Return a random execution, truncated at the last state in which no transaction is open."""
     [state] = model.initial_states()
     steps, last, waits = [], 0, {}
-    while len(steps) < length and (choices := model.successors(state)):
+    while len(steps) < length and (choices := [s for s in model.successors(state) if "possible" not in s.title]):
         # A blocked client resumes as soon as it can.
         places = {repr(client): place.name for client, place in state["_doing"].items()}
         first = [one for one in choices if places[repr(one.arguments["c"])].endswith("_waits")]
@@ -134,9 +152,109 @@ def compare(system, connect):
                 with closing(first.cursor()) as cursor:
                     cursor.execute(f"SELECT * FROM {name} ORDER BY id")
                     found = [tuple(map(sql_literal, row)) for row in cursor.fetchall()]
-                assert found == rows(model, steps[-1].state, name), (seed, name)
+                assert found == rows(model, steps[-1].state, name.strip('"`')), (seed, name)
     assert statements > 50
     assert waits
+
+
+class Orders(Model):
+    """Reserved words as names, and a deadlock that needs the foreign key's lock."""
+
+    Client = Node(2)
+    order = table(Record(limit=Bool(), user=Client | None), id=Int(1, 1))
+    group = table(Record(where=order), count=2, rows=None)
+    deadlocked = Bool(init=False)
+
+    @autocommit(c=Client)
+    def add_line(self, c):
+        try:
+            with self.db.atomic():
+                self.group.create(where=1)
+                if self.order.exclude(user=c).select_for_update().exists():
+                    self.order.update(limit=True)
+        except OperationalError:
+            self.deadlocked = True
+
+
+def follow(model, clients):
+    """Return the sessions of the execution in which the given clients take a step each."""
+    [initial] = model.initial_states()
+    steps, state = [], initial
+    for client in clients.split():
+        steps.append(next(step for step in model.successors(state) if repr(step.arguments["c"]) == client))
+        state = steps[-1].state
+    return build_sessions(model, initial, steps)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("victim", ["c1", "c2"])
+def test_postgres_aborts_the_deadlock_victim_of_the_script(postgres, victim):
+    sessions = follow(Orders(), f"c1 c2 c1 c2 {victim}")
+    with ExitStack() as stack:
+        first = stack.enter_context(psycopg.connect(postgres, autocommit=True))
+        stack.callback(first.execute, 'DROP TABLE "group", "order"')
+        for statement in sessions.setup:
+            first.execute(statement)
+        clients = {c: stack.enter_context(psycopg.connect(postgres, autocommit=True)) for c in sessions.clients}
+        typists = {c: stack.enter_context(ThreadPoolExecutor(1)) for c in sessions.clients}
+        answers = []
+        for line in sessions.lines:
+            if line.sql:
+                answers.append((line.client, typists[line.client].submit(clients[line.client].execute, line.sql)))
+                # As when typing by hand, a waiting client's own deadlock check is over before the next statement.
+                while not answers[-1][1].done() and not (line.blocks and first.execute(LONG_WAIT).fetchone()):
+                    time.sleep(0.005)
+        errors = [(client, type(answer.exception(10))) for client, answer in answers if answer.exception(10)]
+        for connection in clients.values():
+            connection.execute("ROLLBACK")
+    assert errors == [(victim, psycopg.errors.DeadlockDetected)]
+
+
+LONG_WAIT = """SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'
+    HAVING max(query_start) < clock_timestamp() - interval '300 ms'"""
+
+
+@pytest.mark.parametrize("enforced", [True, False])
+def test_sqlite_script_sets_the_declared_foreign_key_options(enforced):
+    db = SQLite(foreign_keys=enforced, deferred=True)
+    sessions = follow(type("Orders", (Orders,), {"db": db, "__module__": __name__})(), "c1 c1 c1")
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as connection:
+        for statement in (*sessions.setup, *(line.sql for line in sessions.lines)):
+            connection.execute(statement)
+        assert connection.execute('SELECT "limit" FROM "order"').fetchall() == [(1,)]
+        connection.execute('DELETE FROM "order"')
+        with pytest.raises(sqlite3.IntegrityError) if enforced else nullcontext():
+            connection.execute("COMMIT")
+
+
+class Locks(Model):
+    db = Postgres(advisory=Int(1, 2))
+    Client = Node(1)
+    locked = table(Record(n=Int(0, 1) | None), id=Int(1, 1))
+
+    @transaction(c=Client)
+    def lock(self, c):
+        self.locked.filter(n=None).select_for_share(nowait=True).first()
+        self.locked.exclude(n=1).select_for_update(no_key=True, skip_locked=True).first()
+        self.db.session_lock(1)
+        self.db.session_unlock(1)
+        self.db.try_session_lock(2)
+
+
+@pytest.mark.slow
+def test_script_has_lock_modes_session_locks_and_null_conditions(postgres):
+    sessions = follow(Locks(), "c1 " * 6)
+    with psycopg.connect(postgres, autocommit=True) as connection:
+        for statement in sessions.setup:
+            connection.execute(statement)
+        cursors = [connection.execute(line.sql) for line in sessions.lines]
+        results = [cursor.fetchall() for cursor in cursors if cursor.description]
+        held = connection.execute("SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()")
+        assert held.fetchall() == [(2,)]
+        connection.execute("DROP TABLE locked")
+    assert results == [[(1, None)], [(1, None)], [("",)], [(True,)], [(True,)]]
+    assert sessions.lines[1].sql.endswith(" FOR SHARE NOWAIT")
+    assert sessions.lines[2].sql.endswith(" FOR NO KEY UPDATE SKIP LOCKED")
 
 
 def type_in(connection, line):

@@ -144,7 +144,7 @@ class _ReceiptBuilder:
         self.findings += [] if hidden is None else [hidden]
         self.larger = check_larger_instances(build, self.result, interrupted)
         self.findings += self.larger.violations
-        dead = [a.name for a in self.result.actions if a.is_off and a.name not in self.larger.enabled]
+        dead = [a.label for a in self.result.actions if a.is_off and a.name not in self.larger.enabled]
         self.findings += [DeadActions(tuple(dead))] if dead else []
 
     def record_proof_failure(self, model: Model) -> None:
@@ -180,7 +180,7 @@ class _ReceiptBuilder:
             self.caveats.append(NoLivenessProperty())
         if result.cuts:
             self.caveats.append(BeyondBoundsUnchecked(tuple(dict.fromkeys(cut.condition for cut in result.cuts))))
-        disabled = tuple(action.name for action in result.actions if action.is_off)
+        disabled = tuple(action.label for action in result.actions if action.is_off)
         self.caveats += [DisabledActions(disabled)] if disabled else []
         self.caveats += [DeclaredViolation(v.broken, v.parameters, name) for name, v in self.larger.declared]
         proved = () if self.proof is None or self.proof.possible_failures else self.proof.unbounded
@@ -213,7 +213,7 @@ def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptF
             yield PropertyViolated(trace.property or trace.kind, len(trace.steps) - 1)
         case Inconclusive(reason) | Vacuous(reason):
             yield CheckUndecided(reason)
-    dead = tuple(action.name for action in result.actions if not action.enabled and not action.is_off)
+    dead = tuple(action.label for action in result.actions if not action.enabled and not action.is_off)
     if result.exit_code is not Exit.HOLDS:
         return
     if dead:

@@ -19,6 +19,7 @@ from quorate.execution.explain_property import Reason, explain_property, show_va
 from quorate.execution.explain_step import find_condition_fault
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.execution.refinement_check import find_refinement_violation
+from quorate.language.generated_steps import step_label
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
@@ -110,9 +111,12 @@ class LassoReplay:
     def describe_starvation(self, lasso: Lasso) -> RunIsStuck | StarvedSteps | None:
         """Return a note on the steps that the cycle enables but never takes, or on a deadlock; otherwise None."""
         states, loop, steps = self._unroll_lasso(lasso)
-        taken = {self._format_call(step): step.action for step in steps}
+        taken = {self._format_call(step): step_label(self.model, step.action) for step in steps}
         enabled = [
-            {self._format_call(step): step.action for step in non_stuttering_steps(self.model, state)}
+            {
+                self._format_call(step): step_label(self.model, step.action)
+                for step in non_stuttering_steps(self.model, state)
+            }
             for state in loop_states(states, loop)
         ]
         calls = {call: action for choices in enabled for call, action in choices.items() if call not in taken}
@@ -130,6 +134,6 @@ class LassoReplay:
         )
         return StarvedSteps(tuple(names), "always" if always else "again and again")
 
-    @staticmethod
-    def _format_call(step: Transition) -> str:
-        return f"{step.action}({', '.join(show_value(value) for value in step.arguments.values())})"
+    def _format_call(self, step: Transition) -> str:
+        name = step_label(self.model, step.action)
+        return f"{name}({', '.join(show_value(value) for value in step.arguments.values())})"

@@ -29,7 +29,7 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
             status = "still reproduces" if same else f"the trace now ends differently: {failure_label(trace)}"
             page.line((f"{label}: {status}", GOOD if good else BAD))
         case Blocked():
-            step = format_call(outcome.action, outcome.arguments)
+            step = format_call(outcome.label or outcome.action, outcome.arguments)
             page.line((f"{label}: no longer reproduces; blocked at step {outcome.number}", style))
             page.line(f"{step} is {'pruned by a bound' if outcome.cut else 'not enabled'}", indent=2)
             page.line(printable(outcome.reason), indent=DETAIL_INDENT)

@@ -37,8 +37,8 @@ def test_each_line_is_complete_statement_or_comment(quorate, tmp_path, monkeypat
     statements = [line.partition(";")[0] for line in lines if not line.startswith("--")]
     assert all(";" in line for line in lines if not line.startswith("--"))
     assert statements.count("COMMIT") == 2
-    assert "INSERT INTO items VALUES (1, 1)" in statements
-    assert sum(statement.startswith("INSERT INTO orders") for statement in statements) == 2
+    assert 'INSERT INTO "items" VALUES (1, 1)' in statements
+    assert sum(statement.startswith('INSERT INTO "orders"') for statement in statements) == 2
 
 
 def test_sql_format_requires_database_model(quorate, tmp_path, monkeypatch):

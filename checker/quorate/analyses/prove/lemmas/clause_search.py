@@ -21,6 +21,7 @@ from quorate.analyses.prove.lemmas.samples import StateSample
 from quorate.analyses.prove.lemmas.truth_table import Assignments, MultiSizeTruthTable, TruthArray, TruthTable
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.language.generated_steps import step_label
 from quorate.language.properties.base import Property
 from quorate.language.types import Type
 
@@ -132,7 +133,8 @@ class ClauseSearch:
             return
         self._reported = len(self.lemmas)
         name = self.properties[claim].name if isinstance(claim, int) else "a lemma"
-        status = f"{len(self.lemmas)} found, {self.checker.action_names[action]} does not yet preserve {name}"
+        step = step_label(self.build.model, self.checker.action_names[action])
+        status = f"{len(self.lemmas)} found, {step} does not yet preserve {name}"
         self.on_progress(f"inferring lemmas: {status}")
 
     def _first_non_inductive(self, claims: Sequence[Claim]) -> Claim | None:
