@@ -165,6 +165,8 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
     used |= {
         name for base in type(model).__mro__ for name, attr in vars(base).items() if hasattr(attr, "overridden_by")
     }
+    # Transactions inline the helpers that run SQL statements.
+    used |= {name for base in classes if "_inlined" in vars(base) for name in vars(base)["_inlined"].values}
     uncalled = [m for m in methods if m.__name__ not in used and getattr(type(model), m.__name__, None) is m]
     return sorted(uncalled, key=lambda method: method.__name__)
 

@@ -19,8 +19,8 @@ class Shop(Model):
 DATABASE_ERRORS = (
     Entry(
         "Q701",
-        "unknown isolation level",
-        "Use a level that the database supports.",
+        "unknown isolation level or invalid database option",
+        "Use a level that the database supports. `deferred=` and `foreign_keys=` take True or False.",
         """\
 from quorate import Postgres
 
@@ -65,7 +65,7 @@ class Shop(Model):
     Entry(
         "Q704",
         "unsupported query",
-        "Tables support a [subset](language/databases.md) of Django's QuerySet methods.",
+        "Tables support a [subset](language/databases.md) of Django's QuerySet methods and their arguments.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
@@ -90,7 +90,8 @@ def buy(self, c):
     Entry(
         "Q706",
         "method cannot be split into steps",
-        "Limit the method's control flow to `if`, `while` and `try`/`except`.",
+        "Limit the method's control flow to `if`, `while` and `try`/`except`. A helper method with a query is "
+        "inlined, so it cannot be recursive.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
@@ -118,14 +119,15 @@ def buy(self, c):
     Entry(
         "Q708",
         "query in an aborted transaction",
-        "In PostgreSQL, an error aborts the transaction, so add a savepoint with `self.db.atomic()`. In MySQL, a "
+        "In PostgreSQL, an error aborts the transaction, so no statement can follow the handler. Put the `try` around "
+        "the transaction, or add a savepoint with `self.db.atomic()`. In MySQL, a "
         "deadlock rolls back the whole transaction, so put the `try` around the transaction.",
         """\
 @transaction(c=Customer)
 def buy(self, c):
     try:
-        self.items.select_for_update(nowait=True).update(stock=0)
-    #   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+        self.items.select_for_update(nowait=True).first()
+    #   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
     except Exception:
         self.items.delete()
 """,

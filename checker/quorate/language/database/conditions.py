@@ -47,6 +47,24 @@ def propagate_null(value: ast.expr, is_nullable: IsNullable) -> ast.expr:
     return parse_expr("VALUE if KNOWN else None", value, {"VALUE": value, "KNOWN": is_known})
 
 
+def truncate_division(value: ast.expr, may_be_negative: Callable[[ast.expr], bool]) -> ast.expr:
+    """Return `value` with the server's `//` and `%`, which round toward zero where Python rounds down."""
+    for name, child in ast.iter_fields(value):
+        if isinstance(child, ast.expr):
+            setattr(value, name, truncate_division(child, may_be_negative))
+        elif isinstance(child, list):
+            child[:] = [truncate_division(x, may_be_negative) if isinstance(x, ast.expr) else x for x in child]
+    match value:
+        case ast.BinOp(left, ast.FloorDiv() | ast.Mod() as op, right) if reads_row(value) and (
+            may_be_negative(left) or may_be_negative(right)
+        ):
+            symbol = "%" if isinstance(op, ast.Mod) else "//"
+            # Later passes rewrite operands in place, so each occurrence needs its own copy.
+            parts = {f"{name}{n}": copy.deepcopy(side) for name, side in (("A", left), ("B", right)) for n in range(3)}
+            return parse_expr(f"A0 {symbol} B0 if A1 * B1 >= 0 else -(-A2 {symbol} B2)", value, parts)
+    return value
+
+
 def nullable_operands(value: ast.expr, is_nullable: IsNullable) -> list[ast.expr]:
     """Return the operands of an SQL expression that may be NULL."""
     return [operand for operand in sql_operands(value) if is_nullable(operand)]

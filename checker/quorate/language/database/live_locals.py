@@ -63,7 +63,9 @@ class TransactionMethod:
         self._check_arguments(parameters)
         for argument in extra_args:
             self.parser.locals[argument] = LiveLocal("value", type=method.arguments[argument])
-        self.inferrer = LocalTypeInferrer(self.parser, self.scope)
+        self.captured: dict[str, str] = {}
+        """The local that holds each state expression in a statement's arguments while the statement waits."""
+        self.inferrer = LocalTypeInferrer(self.parser, self.scope, method.arguments)
         self.normalizer = QueryNormalizer(self.parser, HelperInliner(self.parser, self.scope, body, self.tree))
         has_docstring = ast.get_docstring(self.tree) is not None
         self.body = self.normalizer.normalize(self.tree.body[has_docstring:])

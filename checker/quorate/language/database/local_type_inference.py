@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import enum
+from collections.abc import Mapping
 from typing import Any
 
 from quorate.language.collections import Map
@@ -16,7 +17,8 @@ from quorate.language.declarations import Bool, Declaration, Int, Members, Optio
 class LocalTypeInferrer:
     """Syntactic type inference, with interval arithmetic, for the expressions of a transaction method."""
 
-    def __init__(self, parser: QueryParser, scope: MethodScope) -> None:
+    def __init__(self, parser: QueryParser, scope: MethodScope, arguments: Mapping[str, Declaration]) -> None:
+        self.arguments = arguments
         self.parser, self.owner, self.namespace, self.self_name = parser, scope.owner, scope.namespace, scope.self_name
 
     def infer(self, node: ast.expr) -> Declaration | None:
@@ -41,6 +43,8 @@ class LocalTypeInferrer:
                 if local.kind == "flag":
                     return Bool()
                 return Int(0, self.parser.tables[local.table].room) if local.kind == "number" else local.type
+            case ast.Name(name) if name in self.arguments:
+                return self.arguments[name]
             case ast.Attribute(ast.Name(name), column) if name in self.parser.locals:
                 table = self.parser.tables.get(self.parser.locals[name].table)
                 return None if table is None else table.id if column in ID_COLUMNS else table.columns.get(column)

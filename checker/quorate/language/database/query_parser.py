@@ -349,7 +349,7 @@ class QueryParser:
         ]
         if not tests:
             return query.where
-        test = conditions.conjoin(tests, call)
+        test = self._with_sql_division(table, conditions.conjoin(tests, call))
         test = ast.copy_location(conditions.negate(test), call) if is_negated else test
         return test if query.where is None else conditions.conjoin([query.where, test], call)
 
@@ -415,6 +415,20 @@ class QueryParser:
         declared = None if self.scope is None else self.scope.declaration(node)
         return declared is None or isinstance(declared, Option)
 
+    def _with_sql_division(self, table: DatabaseTable, node: ast.expr) -> ast.expr:
+        return conditions.truncate_division(node, functools.partial(self._may_be_negative, table))
+
+    def _may_be_negative(self, table: DatabaseTable, node: ast.expr) -> bool:
+        match node:
+            case ast.BinOp(left, ast.Add() | ast.Mult() | ast.Mod() | ast.FloorDiv(), right):
+                return self._may_be_negative(table, left) or self._may_be_negative(table, right)
+            case ast.Attribute(ast.Name("row_"), column):
+                kind = table.columns[column]
+                kind = kind.of if isinstance(kind, Option) else kind
+                return not (isinstance(kind, Int) and isinstance(kind.lo, int) and kind.lo >= 0)
+        value = self.constant(node)
+        return not isinstance(value, int) or value < 0
+
     def _parse_changes(
         self, table: DatabaseTable, kwargs: Mapping[str, ast.expr], call: ast.Call
     ) -> dict[str, ast.expr]:
@@ -422,7 +436,9 @@ class QueryParser:
         self._check_updated_columns(table, [*kwargs], call)
         is_nullable = functools.partial(self._is_nullable, table)
         return {
-            column: conditions.propagate_null(self._parse_sql_value(table, column, value), is_nullable)
+            column: self._with_sql_division(
+                table, conditions.propagate_null(self._parse_sql_value(table, column, value), is_nullable)
+            )
             for column, value in kwargs.items()
         }
 

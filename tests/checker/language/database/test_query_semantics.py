@@ -78,6 +78,8 @@ CONDITIONS = {
     "filter(a=F('b'))": "a = b",
     "filter(a__ne=F('b'))": "a <> b",
     "filter(a__lte=F('b') - 1)": "a <= b - 1",
+    "filter(a=(F('b') - 2) % 2)": "a = (b - 2) % 2",
+    "filter(a=(F('b') - 2) // 2 + 1)": "a = (b - 2) / 2 + 1",
     "exclude(a=1)": "NOT (a = 1 AND a IS NOT NULL)",
     "exclude(a=None)": "NOT (a IS NULL)",
     "exclude(a__lt=2, b=1)": "NOT (a < 2 AND a IS NOT NULL AND b = 1 AND b IS NOT NULL)",
@@ -116,7 +118,7 @@ def test_compiled_properties_follow_sql(tmp_path):
         f"{len(PAIRS) - len(on_sqlite(f'DELETE FROM pairs WHERE {sql}'))}\n"
         for i, (query, sql) in enumerate(CONDITIONS.items())
     )
-    assert check(load(tmp_path, "self.jobs.exists()", PAIR_TABLE + properties)()).ok
+    assert check(load(tmp_path, "self.out = 0", PAIR_TABLE + properties)()).exit_code == 0
 
 
 @pytest.mark.slow_after_first
@@ -154,6 +156,10 @@ def size(self):
     total = self.jobs.count()
     return total
 
+def touch(self, n):
+    changed = self.jobs.filter(n=n).update(n=1)
+    return changed
+
 def forever(self):
     self.jobs.delete()
     self.forever()
@@ -182,6 +188,7 @@ RESULTS = {
     "job = self.jobs.first()\nself.bump(job)\nself.bump(job, by=2)\nself.out = self.jobs.first().n": 3,
     "self.out = 0\nif self.find(0):\n    self.out += 1\nif not self.find(1):\n    self.out += 2": 3,
     "job = self.take()\nother = self.take()\nself.out = 1 if job is not None and other is None else 0": 1,
+    "self.out = 0\nif self.touch(self.out):\n    self.out = 1\nif self.touch(3):\n    self.out = 2": 1,
     "self.take().update(n=2)\nself.out = self.jobs.filter(n=2).count()": 1,
     "total = self.pending().count()\nboth = self.size()\nself.out = total + both + self.size()": 5,
 }
@@ -198,7 +205,7 @@ def test_result_is_that_of_django(tmp_path, body):
 def test_compiled_result_is_that_of_django(tmp_path, body):
     claim = f"@reachable\ndef result(self):\n    return self.out == {RESULTS[body]}\n"
     once = f"if self.out != 9:\n    return\n{body}"
-    assert check(load(tmp_path, once, HELPERS + claim)()).ok
+    assert check(load(tmp_path, once, HELPERS + claim)()).exit_code == 0
 
 
 @pytest.mark.slow_after_first
@@ -301,3 +308,41 @@ def test_first_parameter_may_have_any_name(tmp_path):
             this.out = before"""
     model = load(tmp_path, "require(False)", other)
     assert [row.n for row in run(model()).jobs.values()] == [1, 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "self.jobs.filter(id=1).update(n=self.clock)",
+        "now = self.clock\nself.jobs.filter(id=1).update(n=now)",
+        "self.jobs.filter(id=1, n__in=self.allowed).update(n=1)",
+    ],
+)
+def test_waiting_statement_keeps_its_arguments(tmp_path, statement):
+    members = """
+        Worker = Node(2, symmetric=False)
+        clock = Int(0, 1, init=0)
+        allowed = Set(Int(0, 3), init={0})
+
+        @autocommit(w=Worker)
+        def hold(self, w):
+            with self.db.atomic():
+                self.jobs.filter(id=1).update(status="done")
+
+        @action
+        def tick(self):
+            self.clock = 1
+            self.allowed.discard(0)
+
+        @invariant
+        def bounded(self):
+            return self.clock <= 1"""
+    model = load(tmp_path, statement, members)()
+    assert check(model).exit_code == 0
+    [state] = model.initial_states()
+    schedule = [("hold", "w1"), ("work", "w2"), ("tick", "None"), ("hold", "w1"), ("work", "w2")]
+    for method, client in schedule:
+        steps = (step for step in model.successors(state) if repr(step.arguments.get("w")) == client)
+        [state] = (step.state for step in steps if step.action.startswith(method))
+    assert next(iter(state.jobs.values())).n == (1 if "allowed" in statement else 0)

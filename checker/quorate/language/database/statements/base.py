@@ -7,6 +7,7 @@ import functools
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from quorate.language.database.captured_arguments import capture_arguments
 from quorate.language.database.dialects import serializable, serializable_templates
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.query_parser import TableQuery
@@ -44,6 +45,10 @@ class BaseStatementWriter:
             self.target = query.row
         self.result = splitter.state_var(self.target) if self.target else ""
         self.can_wait = self.needs_write_lock or (not query.is_read_only and query.lock in (None, "wait", "share"))
+        self.captures: list[ast.stmt] = []
+        if self.can_wait:
+            query, self.captures = capture_arguments(splitter, query)
+            self.query = query
         autocommit = point.block.transaction is None
         commit = splitter.emit("self._commit(W)", self.node) if autocommit else []
         self.where = ast.Constant(True) if query.where is None else splitter.lower_locals(query.where)

@@ -17,7 +17,7 @@ class StatementWriter(InsertWriter):
     def build_step(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> TransactionStep:
         """Return the step that starts the statement or resumes it after a lock wait. A first step has a `prologue`."""
         label, splitter = self.point.label, self.splitter
-        setup = self.emit_setup()
+        setup = [*self.captures, *self.emit_setup()]
         body, pc_tests = self.body(), list[str]()
         if prologue is not None:
             pc_tests.append(f"self._doing[W] == self._Place.{IDLE}")
