@@ -15,7 +15,7 @@ from quorate.language.database.declarations import Database, DatabaseTable, Post
 from quorate.language.database.dialects import serializable
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.helper_inlining import InlinedAttributes, overrides_inlined
-from quorate.language.database.non_transactional_access import check_table_access
+from quorate.language.database.non_transactional_access import check_helper_calls, check_table_access
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
@@ -36,6 +36,7 @@ def build_database(model: type) -> None:
     """Lower the tables and transactions of a class to variables and actions. Raises LoadError with all diagnostics."""
     schema = DeclaredDatabase(model)
     if not schema.needs_build:
+        _lower_properties(model, schema.tables, [])
         return
     for name in getattr(model, "_made_steps", ()):
         # Hide inherited steps, because this class may override the methods they came from.
@@ -58,7 +59,11 @@ def _save_table_declarations(model: type) -> None:
 
 def _check_and_lower(model: type, tables: dict[str, DatabaseTable], earlier: list[Diagnostic]) -> None:
     """Check a class's ordinary actions and lower the queries in its properties. Raise LoadError for any diagnostic."""
-    diagnostics = [*earlier, *check_table_access(model, tables)]
+    _lower_properties(model, tables, [*earlier, *check_table_access(model, tables)])
+
+
+def _lower_properties(model: type, tables: dict[str, DatabaseTable], earlier: list[Diagnostic]) -> None:
+    diagnostics = [*earlier, *check_helper_calls(model, tables)]
     for name, prop in [(name, value) for name, value in vars(model).items() if isinstance(value, Property)]:
         try:
             declare(model, name, lower_property_queries(model, prop, tables))

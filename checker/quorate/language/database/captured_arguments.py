@@ -11,7 +11,8 @@ from quorate.language.collections import Map
 from quorate.language.database.conditions import reads_row
 from quorate.language.database.live_locals import LocalPromoted, TransactionMethod
 from quorate.language.database.query_parser import LiveLocal, TableQuery
-from quorate.language.declarations import UNSET, Declaration
+from quorate.language.declarations import Declaration
+from quorate.language.types import UNSET
 
 
 def capture_arguments(method: TransactionMethod, query: TableQuery) -> tuple[TableQuery, list[ast.stmt]]:

@@ -43,7 +43,7 @@ class _DatabaseDeclaration:
 def _require_bool(option: str, value: object) -> bool:
     """Return the value of a database option. Raises DeclarationError for a `Param` or any other non-Boolean."""
     if not isinstance(value, bool):
-        hint = f"write {option}=True, and declare the database again in a subclass to check {option}=False"
+        hint = f"write {option}=True, and repeat the declaration in a subclass to check {option}=False"
         raise DeclarationError("Q701", f"{option}= must be True or False", hint)
     return value
 
@@ -263,9 +263,8 @@ def table(
         raise DeclarationError("Q702", "table needs a Record as its row type", hint)
     if (count is None) == (id is None):
         raise DeclarationError("Q702", "table needs exactly one of count= and id=", "write table(Job, count=2)")
-    if symmetric is not True and (symmetric is not False or count is None):
-        hint = "write symmetric=False with count=; with id=, declare it on the Node type"
-        raise DeclarationError("Q702", "symmetric= does not apply to this table", hint)
+    if not _require_bool("symmetric", symmetric) and count is None:
+        raise DeclarationError("Q702", "symmetric= applies only with count=", "declare it on the Node type of id=")
     for column in record.fields:
         if column in ("id", "pk", "on_conflict") or "__" in column:
             hint = "rename it; every table already has an id, whose type id= sets"

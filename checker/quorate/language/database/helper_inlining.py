@@ -39,17 +39,22 @@ def overrides_inlined(model: Any, tables: Container[str]) -> bool:
 
 def runs_statements(owner: type, function: FunctionType, tables: Container[str]) -> bool:
     """Return True if a method, or any method that it calls, uses the query API."""
-    return any(_uses_query_api(owner, reached, tables) for reached in _reachable(owner, function))
+    return any(_uses_query_api(owner, reached, tables) for reached in reachable_methods(owner, function))
 
 
-def _reachable(owner: type, function: FunctionType) -> list[FunctionType]:
+def reachable_methods(owner: type, function: FunctionType) -> list[FunctionType]:
     """Return a method and the methods that it may call, directly or not."""
     reached = [function]
     for caller in reached:
-        names = referenced_names(caller.__code__)
-        for name in sorted(names):
-            definitions = [vars(base)[name] for base in owner.__mro__ if name in vars(base)]
-            callees = definitions if "super" in names else definitions[:1]
+        tree = find_function_def(caller)
+        for node in ast.walk(tree) if tree is not None else ():
+            match node:
+                case ast.Attribute(ast.Name(receiver), name) if (receiver,) == caller.__code__.co_varnames[:1]:
+                    callees = [inspect.getattr_static(owner, name, None)]
+                case ast.Attribute(ast.Call(ast.Name("super")), name):
+                    callees = [vars(base).get(name) for base in owner.__mro__]
+                case _:
+                    continue
             reached += [callee for callee in callees if isinstance(callee, FunctionType) and callee not in reached]
     return reached
 
@@ -106,7 +111,7 @@ class HelperInliner:
         helper = next((vars(base)[name] for base in bases if name in vars(base)), None)
         if not isinstance(helper, FunctionType):
             return None
-        for function in _reachable(owner, helper):
+        for function in reachable_methods(owner, helper):
             self.scope.inlined[function.__name__] = inspect.getattr_static(owner, function.__name__, None)
         self.scope.inlined[name] = inspect.getattr_static(owner, name, None)
         return helper if runs_statements(owner, helper, self.parser.tables) else None

@@ -131,7 +131,7 @@ class QueryNormalizer:
 
     def _lower_get(self, query: TableQuery, node: Any) -> list[ast.stmt]:
         """Rewrite a `get` as Django runs it: fetch all matching rows, and raise unless there is exactly one."""
-        target = node.targets[0].id if isinstance(node, ast.Assign) else ""
+        target = ast.unparse(node.targets[0]) if isinstance(node, ast.Assign) else ""
         node.value.func.attr = "filter"
         fetch, rows = self.fetch_rows(node.value, target)
         source = ONLY_ROW.replace("STORE", f"{target} = ROWS[r_]" if target else "pass")

@@ -13,7 +13,7 @@ from quorate.language.database.method_scope import MethodScope
 from quorate.language.database.query_parser import QueryParser
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
-from quorate.language.transform.generated_functions import compile_function
+from quorate.language.transform.generated_functions import compile_function, generated_tree
 from quorate.language.transform.text_templates import parse_expr
 
 ROW_SCAN = "for r_, row_ in TABLE.items() if row_ is not None and WHERE"
@@ -33,7 +33,7 @@ def lower_property_queries(model: type, prop: Property, tables: Mapping[str, Dat
 
 def _lower_predicate(model: type, condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:
     code = condition.__code__
-    tree = find_function_def(condition)
+    tree = find_function_def(condition) if generated_tree(condition) is None else None
     if tree is None:
         return condition
     used = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
@@ -59,6 +59,7 @@ class _PropertyQueryRewriter(ast.NodeTransformer):
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         is_map = isinstance(node.func, ast.Attribute) and node.func.attr in ("keys", "values", "items")
+        is_map |= isinstance(node.func, ast.Attribute) and node.func.attr == "get" and bool(node.args)
         query = None if is_map else self.parser.parse(node)
         if query is None:
             return self.generic_visit(node)

@@ -346,3 +346,17 @@ def test_waiting_statement_keeps_its_arguments(tmp_path, statement):
         steps = (step for step in model.successors(state) if repr(step.arguments.get("w")) == client)
         [state] = (step.state for step in steps if step.action.startswith(method))
     assert next(iter(state.jobs.values())).n == (1 if "allowed" in statement else 0)
+
+
+@pytest.mark.slow
+def test_subclass_may_add_only_a_property_with_a_query(tmp_path):
+    added = "@invariant\ndef untouched(self):\n    return not self.jobs.filter(n=1).exists()"
+    assert check(load(tmp_path, "self.jobs.update(n=1)", subclass=added)()).exit_code == 12
+
+
+@pytest.mark.parametrize("decorator", ["invariant", "action"])
+def test_helper_with_a_query_is_refused_outside_a_transaction(tmp_path, decorator):
+    added = f"@{decorator}\ndef other(self):\n    return self.size() == 2"
+    with pytest.raises(LoadError) as refused:
+        load(tmp_path, "self.size()", HELPERS, subclass=added)
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q710"]
