@@ -210,7 +210,8 @@ class DatabaseTable(_DatabaseDeclaration):
 
     def __or__(self, other: Any) -> Declaration:
         """Return the type of a nullable foreign key, `jobs | None`."""
-        return self.reference | other
+        kind: Declaration = self.reference | other
+        return kind
 
     def __ror__(self, other: Any) -> Declaration:
         return self.reference.__ror__(other)

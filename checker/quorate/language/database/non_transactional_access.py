@@ -36,7 +36,8 @@ def check_helper_calls(model: type, tables: Container[str]) -> Iterator[Diagnost
     generated = getattr(model, "_made_steps", None) or ()
     for name, member in vars(model).items():
         if isinstance(member, Property):
-            callers, hint = [*member.conditions], "write the query in the property itself"
+            callers: list[object] = [*member.conditions]
+            hint = "write the query in the property itself"
         elif isinstance(member, ActionDeclaration) and member.kind != "init" and name not in generated:
             callers, hint = [member.body], TRANSACTION_HINT
         else:
