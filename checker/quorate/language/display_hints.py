@@ -6,7 +6,7 @@ import enum
 from typing import Any
 
 
-def title(model: Any, *words: Any, **values: Any) -> None:
+def title(model: Any, /, *words: Any, **values: Any) -> None:
     """Label the current step in traces and diagrams: `title(self, "reads", stock=item.stock)`.
 
     `words` are printed in order, followed by `values` as `name=value`. Several calls in one step are concatenated. The

@@ -19,6 +19,7 @@ from quorate.language.database.non_transactional_access import check_helper_call
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.shared_locks import LockUsage
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
@@ -121,6 +122,13 @@ class _DatabaseBuilder:
         _save_table_declarations(self.model)
         steps = self._split_transactions()
         splitters = list(dict.fromkeys(splitter for splitter, _ in steps))
+        locks = _lock_usage(splitters)
+        if locks != LockUsage():
+            # Every statement must respect these locks, including those of the methods that do not take them.
+            for splitter in splitters:
+                splitter.locks = locks
+                splitter.points.clear()
+            steps = [(splitter, step) for splitter in splitters for step in generate_steps(splitter)]
         levels = [splitter.isolation for splitter in splitters]
         traits = DatabaseTraits(
             has_snapshots=any(level.has_snapshot for level in levels),
@@ -132,6 +140,8 @@ class _DatabaseBuilder:
             key_columns=serializable.key_columns(_serializable_queries(splitters)),
             has_one_writer=any(level.has_one_writer for level in levels),
             locks_scans=any(level.locks_scans for level in levels),
+            locks=locks,
+            waits_for_several=any(splitter.waits_for_several for splitter in splitters),
         )
         references = ForeignKeys(self.schema.tables)
         variables = DatabaseVariables(self.model, self.clients.type, references, traits)
@@ -185,6 +195,14 @@ class _DatabaseBuilder:
         fair = None if step.is_possible_abort else splitter.method.fair
         decorator = action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)
         declare(self.model, step.name, decorator(body))
+
+
+def _lock_usage(splitters: list[TransactionSplitter]) -> LockUsage:
+    """Return the optional PostgreSQL locks that the methods take. InnoDB always has shared locks, and SQLite never."""
+    if any(splitter.isolation.locks_scans or splitter.isolation.has_one_writer for splitter in splitters):
+        return LockUsage()
+    operations = (point.op for splitter in splitters for point in splitter.points.values())
+    return LockUsage.of(op for op in operations if isinstance(op, TableQuery))
 
 
 def _serializable_queries(splitters: list[TransactionSplitter]) -> list[TableQuery]:

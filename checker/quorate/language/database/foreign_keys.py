@@ -94,23 +94,6 @@ def detect_key_change(self: Any, W: Any, r_: Any, NEW: Any, CHANGES_KEY: Any) ->
 
 
 @template
-def unless_shared(self: Any, W: Any, r_: Any, STRONG: Any, ON_SHARED: Block, ON_FREE: Block) -> None:
-    """Test whether an exclusive lock conflicts with another client's key share lock."""
-    if STRONG and any(v_ != W for v_ in self._TABLE_share[r_]):
-        ON_SHARED()
-    else:
-        ON_FREE()
-
-
-@template
 def set_strength(self: Any, r_: Any, STRONG: Any) -> None:
     """Record whether the lock on a row excludes key share locks."""
     self._TABLE_strong[r_] = self._TABLE_strong[r_] or STRONG
-
-
-@template
-def wait_for_share(self: Any, W: Any, ROW: Any, WAIT: Block) -> None:
-    """Wait for the first other client, `v_`, that has a key share lock on the row."""
-    for v_ in self._Client:
-        if v_ != W and v_ in self._TABLE_share[ROW]:
-            WAIT()

@@ -12,6 +12,7 @@ from quorate.language.database.helper_inlining import is_helper_return
 from quorate.language.database.live_locals import TransactionMethod
 from quorate.language.database.program_points import ProgramPoint, StepOperation
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.shared_locks import LockUsage
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.transform.continuations import Continuation, live_names
 from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment
@@ -53,6 +54,10 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         self.max_savepoint_depth = 0
         self.needs_undo = False
         """True if some statement may have to be rolled back without its transaction."""
+        self.locks = LockUsage()
+        """The optional locks that any method of the model takes."""
+        self.waits_for_several = False
+        """True if some statement may wait for a lock that has several holders."""
         self.first_query: ast.stmt | None = None
         """The query that the method begins with, if any."""
         self.successor_labels: set[str] = set()

@@ -10,7 +10,7 @@ from quorate.language.database.dialects import serializable_templates
 from quorate.language.database.live_locals import LocalPromoted
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
-from quorate.language.database.split_transaction import TransactionSplitter, sql_verb
+from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter
 from quorate.language.database.step_globals import in_sql_, require_, title_
@@ -123,6 +123,8 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
         if splitter.isolation.is_serializable:
             body += splitter.emit("require_(not (done and self._must_abort(W)))", point.node)
         body += _scope(splitter, point).statements(lost_commit)
+        if splitter.locks.has_session_locks:
+            body += splitter.emit("self._end_session(W)", point.node)
         failure = splitter.emit_failure(point.block.outer, "lost", point.node)
         steps.append(TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node))
     return steps
@@ -138,7 +140,7 @@ def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list
         if point.block.transaction is None and not writer.can_wait:
             return []
         assert writer.tracking is not None
-        verb, notes = sql_verb(point.op), writer.tracking.note_write()
+        verb, notes = writer.heading(), writer.tracking.note_write()
     elif point.op != "commit":
         return []
     body = _scope(splitter, point).statements(serializable_templates.require_may_abort, LABEL=point.label)

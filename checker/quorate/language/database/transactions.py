@@ -6,12 +6,13 @@ import ast
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.language.database import innodb_locks
+from quorate.language.database import innodb_locks, shared_locks
 from quorate.language.database import transaction_templates as templates
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
+from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 
@@ -28,6 +29,14 @@ class DatabaseTraits:
     key_columns: serializable.KeyColumns
     has_one_writer: bool
     locks_scans: bool
+    locks: shared_locks.LockUsage
+    waits_for_several: bool
+
+    def restored_locks(self, table: str, references: ForeignKeys) -> list[str]:
+        """Return the suffixes of a table's lock variables that PostgreSQL's ROLLBACK TO SAVEPOINT restores."""
+        if self.locks_scans or self.has_one_writer:
+            return []
+        return ["share", "strong"] * references.is_referenced(table) + ["readers"] * (table in self.locks.shared_tables)
 
 
 def helper_methods(
@@ -46,7 +55,12 @@ def helper_methods(
         yield from writer.savepoint_methods(number)
     yield writer.method("_commit", writer.commit() + writer.end_transaction())
     yield writer.method("_rollback", writer.rollback() + writer.end_transaction())
-    yield writer.scope.function(templates.define_is_deadlocked)
+    if traits.locks.has_session_locks:
+        yield writer.method("_end_waits", writer.end_waits())
+        yield writer.method("_end_session", writer.table_scopes[ADVISORY_TABLE].statements(shared_locks.end_session))
+    yield writer.scope.function(
+        shared_locks.define_is_deadlocked if traits.waits_for_several else templates.define_is_deadlocked
+    )
 
 
 class _HelperWriter:
@@ -74,15 +88,33 @@ class _HelperWriter:
 
     def savepoint_methods(self, number: int) -> Iterator[ast.FunctionDef]:
         saved = f"saved{number}"
-        yield self.method(f"_save{number}", self.per_table(templates.savepoint, SAVED=saved))
-        yield self.method(f"_release{number}", self.per_table(templates.release_savepoint, SAVED=saved))
-        code: list[ast.stmt] = []
+        save = self.per_restored_lock(number, shared_locks.save_shared, shared_locks.save_strength)
+        yield self.method(f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save)
+        forget = self.forget_locks(number)
+        yield self.method(f"_release{number}", self.per_table(templates.release_savepoint, SAVED=saved) + forget)
+        code = self.per_restored_lock(number, shared_locks.restore_shared, shared_locks.restore_strength)
+        code += self.forget_locks(number)
         for table in self.table_scopes.values():
             if self.traits.locks_scans:
                 code += table.statements(innodb_locks.clear_inserts)
             unlock = table.statements(innodb_locks.unlock_new if self.traits.locks_scans else templates.unlock)
             code += table.statements(templates.rollback_to, SAVED=saved, UNLOCK=unlock)
-        yield self.method(f"_roll_back_to{number}", code + self.scope.statements(templates.end_waits))
+        yield self.method(f"_roll_back_to{number}", code + self.end_waits())
+
+    def per_restored_lock(self, number: int, for_shared: Template, for_strength: Template) -> list[ast.stmt]:
+        """Emit a template for each lock variable that the savepoint `number` restores."""
+        code: list[ast.stmt] = []
+        for name, table in self.table_scopes.items():
+            for held in self.traits.restored_locks(name, self.references):
+                scope = table.bind(HELD=held, SAVED=f"saved{number}")
+                code += scope.statements(for_strength if held == "strong" else for_shared)
+        return code
+
+    def forget_locks(self, number: int) -> list[ast.stmt]:
+        return self.per_restored_lock(number, shared_locks.forget_shared, shared_locks.forget_strength)
+
+    def end_waits(self) -> list[ast.stmt]:
+        return self.scope.statements(shared_locks.end_waits if self.traits.waits_for_several else templates.end_waits)
 
     def commit(self) -> list[ast.stmt]:
         traits = self.traits
@@ -100,7 +132,7 @@ class _HelperWriter:
         return code
 
     def rollback(self) -> list[ast.stmt]:
-        code: list[ast.stmt] = []
+        code = [node for number in self.traits.savepoints for node in self.forget_locks(number)]
         for table in self.table_scopes.values():
             for number in self.traits.savepoints:
                 code += table.statements(templates.release_savepoint, SAVED=f"saved{number}")
@@ -117,9 +149,11 @@ class _HelperWriter:
                 code += table.statements(templates.drop_versions)
             if self.references.is_referenced(name):
                 code += table.statements(templates.release_shares)
+            if name in traits.locks.shared_tables:
+                code += table.statements(shared_locks.release_readers)
             if traits.locks_scans:
                 code += innodb_locks.emit_lock_release(table, table_indexes(self.tables[name]))
-        code += self.scope.statements(templates.end_waits)
+        code += self.end_waits()
         if traits.has_snapshots:
             code += self.scope.statements(templates.drop_snapshot)
         if traits.has_one_writer:

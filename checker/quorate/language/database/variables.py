@@ -12,6 +12,7 @@ from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.program_points import IDLE
 from quorate.language.database.query_parser import ADVISORY_TABLE, LiveLocal
+from quorate.language.database.shared_locks import MAX_SESSION_DEPTH
 from quorate.language.database.transactions import DatabaseTraits
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record
 from quorate.language.reserved_names import error_at
@@ -32,6 +33,8 @@ class DatabaseVariables:
         self.declare("_Place", pc_type)
         self.declare("_doing", Map(self.client, pc_type, init=pc_type[IDLE], hidden=True))
         self.declare_server_var("_waits", Map(self.client, Option(self.client), init=None))
+        if self.traits.waits_for_several:
+            self.declare_server_var("_also_waits", Map(self.client, Set(self.client), init=set()))
         if self.traits.has_snapshots:
             self.declare_server_var("_snapshot", Set(self.client, init=set()))
         if self.traits.has_one_writer:
@@ -55,6 +58,7 @@ class DatabaseVariables:
             self.declare_server_var(f"_{name}_strong", Map(table.id, Bool(), init=False))
         if self.references.is_referenced(name) or self.traits.locks_scans:
             self.declare_server_var(f"_{name}_share", Map(table.id, Set(self.client), init=set()))
+        self.declare_shared_locks(table)
         if self.traits.locks_scans:
             self.declare_server_var(f"_{name}_begun", Set(table.id, init=set()))
             request = Record(row=table.id, writes=Bool())
@@ -76,6 +80,23 @@ class DatabaseVariables:
             version = Record(row=Option(row), **gone_field)
             self.declare(f"_{name}_version", version)
             self.declare_server_var(f"_{name}_old", Map(self.client, Map(table.id, Option(version)), init=None))
+
+    def declare_shared_locks(self, table: DatabaseTable) -> None:
+        """Declare PostgreSQL's FOR SHARE and session-level locks, and the lock modes that savepoints restore."""
+        name, locks = table.name, self.traits.locks
+        if name in locks.shared_tables:
+            self.declare_server_var(f"_{name}_readers", Map(table.id, Set(self.client), init=set()))
+        if name == ADVISORY_TABLE and locks.has_session_locks:
+            self.declare_server_var(f"_{name}_session", Map(table.id, Option(self.client), init=None))
+            self.declare_server_var(f"_{name}_depth", Map(table.id, Int(0, MAX_SESSION_DEPTH), init=0))
+        for number in self.traits.savepoints:
+            for held in self.traits.restored_locks(name, self.references):
+                saved = (
+                    Map(table.id, Bool(), init=False)
+                    if held == "strong"
+                    else Map(table.id, Set(self.client), init=set())
+                )
+                self.declare_server_var(f"_{name}_{held}_saved{number}", saved)
 
     def declare_local(self, variable: str, local: LiveLocal) -> None:
         """Declare the per-client state variable that holds a live local between steps."""

@@ -178,7 +178,8 @@ class _FaultInjector:
             clients = self.base.lookup("_Client")
             keys |= {name: client for name in maps if getattr(self.base.lookup(name), "key_type", None) is clients}
         resets = [statement for name, key in keys.items() for statement in self._emit_reset(name, maps[name], key)]
-        rollback = [] if client is None else templates.rollback.statements(CLIENT=client)
+        abort = "_end_session" if callable(self.base.lookup("_end_session")) else "_rollback"
+        rollback = [] if client is None else templates.rollback.statements(CLIENT=client, ABORT=abort)
         self._add_actions(templates.crash.statements(NODE=node, ROLLBACK=rollback, RESETS=resets))
         self.subclass.rewrites.append(_StaleResetCheck(self.base, tuple(keys)))
 

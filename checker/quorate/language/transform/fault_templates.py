@@ -68,8 +68,8 @@ def reset_entry(self: Any, KEY: Any, VALUE: Any) -> None:
 
 @template
 def rollback(self: Any, CLIENT: Any) -> None:
-    """Abort the database transaction of a client that crashes."""
-    self._rollback(CLIENT)
+    """Abort the database transaction of a client that crashes. ABORT also releases any session-level locks."""
+    self.ABORT(CLIENT)
 
 
 @template

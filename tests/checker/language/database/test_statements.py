@@ -246,7 +246,7 @@ def test_clients_of_different_node_types_block_each_other():
         titles |= {(repr(next(iter(step.arguments.values()))), step.title) for step in steps}
         todo += {step.state for step in steps} - seen
         seen |= {step.state for step in steps}
-    waits = {(client, title.rpartition(" ")[2]) for client, title in titles if "waits for" in title}
+    waits = {(client, title.partition("waits for ")[2].split()[0]) for client, title in titles if "waits for" in title}
     assert waits == {("c1", "c2"), ("c2", "c1"), ("c1", "a1"), ("c2", "a1"), ("a1", "c1"), ("a1", "c2")}
 
 

@@ -7,12 +7,13 @@ import functools
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from quorate.language.database import shared_locks
 from quorate.language.database.captured_arguments import capture_arguments
 from quorate.language.database.dialects import serializable, serializable_templates
 from quorate.language.database.program_points import ProgramPoint
-from quorate.language.database.query_parser import TableQuery
+from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
 from quorate.language.database.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
-from quorate.language.database.sql import alternate_parts, sql_parts
+from quorate.language.database.sql import INNODB_SHARE_MODE, LOCK_MODES, WAIT_POLICIES, alternate_parts, sql_parts
 from quorate.language.database.statements import templates
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
@@ -49,6 +50,8 @@ class BaseStatementWriter:
         if self.can_wait:
             query, self.captures = capture_arguments(splitter, query)
             self.query = query
+        self.can_wait &= query.session != "unlock"
+        self.is_shared = query.lock == "share" or (query.lock is not None and query.strength == "share")
         autocommit = point.block.transaction is None
         commit = splitter.emit("self._commit(W)", self.node) if autocommit else []
         self.where = ast.Constant(True) if query.where is None else splitter.lower_locals(query.where)
@@ -130,14 +133,42 @@ class BaseStatementWriter:
         parts = {f"PART{n}": self.splitter.lower_locals(part) for n, part in enumerate(alternate_parts(sql))}
         return self.emit(f"in_sql_(self, {level!r}, {', '.join(parts)})", **parts)
 
-    def wait_for(self, holder: str) -> list[ast.stmt]:
-        """Emit a wait for the client that the expression `holder` denotes."""
-        shown = self.splitter.clients.title_source(holder)
-        return self.fill(templates.wait, HOLDER=self.expr(holder), SHOWN_HOLDER=self.expr(shown))
+    def heading(self) -> str:
+        """Return the start of the step's title: the verb, the table and the locking clause."""
+        query = self.query
+        if query.table == ADVISORY_TABLE:
+            scope = "session" if query.session else "advisory"
+            return f"{'try ' * (query.lock == 'skip')}{scope} {query.session or 'lock'}"
+        verbs = {"create": "INSERT", "update": "UPDATE", "delete": "DELETE", "count": "SELECT COUNT"}
+        heading = f"{verbs.get(query.op, 'SELECT')} {query.table}"
+        if query.lock is None:
+            return heading
+        if query.lock == "share":
+            return f"{heading} (shared lock)"
+        mode = (
+            INNODB_SHARE_MODE if self.is_shared and self.splitter.isolation.locks_scans else LOCK_MODES[query.strength]
+        )
+        return heading + mode + WAIT_POLICIES[query.lock]
+
+    def wait_for(self, holder: str, row: str = "", table: str | None = None, *, others: str = "") -> list[ast.stmt]:
+        """Emit a wait for the client that the expression `holder` denotes.
+
+        The title names `row` of `table`, which defaults to the statement's. If the lock may have several holders,
+        `others` is the condition that the client `u_` is one.
+        """
+        words = ['"waits for"', self.splitter.clients.title_source(holder)]
+        table = table or self.table.name
+        if row:
+            words += ['"on"', f"key={row}"] if table == ADVISORY_TABLE else [f'"on {table}"', f"id={row}"]
+        wait = self.fill(templates.wait, HOLDER=self.expr(holder), TITLE=self.emit(f"title_(self, {', '.join(words)})"))
+        if not others:
+            return wait
+        self.splitter.waits_for_several = True
+        return self.fill(shared_locks.note_other_holders, HOLDER=self.expr(holder), CONFLICTS=self.expr(others)) + wait
 
     def wait_for_lock(self, row: str, table: str | None = None) -> list[ast.stmt]:
         """Emit a wait for the holder of a row's lock. `table` defaults to the statement's."""
-        return self.wait_for(f"self._{table or self.table.name}_lock[{row}]")
+        return self.wait_for(f"self._{table or self.table.name}_lock[{row}]", row, table)
 
     def check_unchanged(self, row: str, table: str | None = None) -> list[ast.stmt]:
         """Emit a failure if a row changed since the snapshot, where the isolation level requires it."""
@@ -146,18 +177,8 @@ class BaseStatementWriter:
         return self.fill(templates.check_unchanged, ROW=row, TABLE=table or self.table.name)
 
     def result_title(self, row: str) -> str:
-        """Return the title arguments for a fetched row: its id and the columns that the method uses."""
-        names = (self.target, self.splitter.parser.loop_vars.get(self.target))
-        used = {
-            node.attr
-            for statement in self.splitter.body
-            for node in ast.walk(statement)
-            if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id in names
-        }
-        columns = [column for column in self.table.columns if column in used]
-        # The id is uninformative in a single-row table.
-        key = ["r_"] if self.table.room != 1 or not columns else []
-        return ", ".join([*key, *(f"{column}={row}.{column}" for column in columns)])
+        """Return the title arguments for a fetched row: its id and its columns."""
+        return ", ".join(["id=r_", *(f"{column}={row}.{column}" for column in self.table.columns)])
 
     def report_row(self) -> list[ast.stmt]:
         """Emit the code that notes that the current row was found, and adds it to the title."""
@@ -174,10 +195,8 @@ class BaseStatementWriter:
         return self.emit(f"{self.result} += 1" if self.result else "pass")
 
     def write_title(self) -> list[str]:
-        """Return the title arguments for a written row: the new values, except those that are the client itself."""
-        values = self.query.values.items()
-        client = self.splitter.client
-        return [f"{column}=new_.{column}" for column, value in values if ast.unparse(value) != client]
+        """Return the title arguments for a written row: the new values."""
+        return [f"{column}=new_.{column}" for column in self.query.values]
 
     def result_row(self) -> str:
         """Return source for the current row as the client receives it, including its id."""

@@ -32,13 +32,19 @@ class InnodbWriter(StatementWriter):
             return []
         return self.fill(innodb_templates.mark_all_rows)
 
-    def wait_for_holder(self) -> list[ast.stmt]:
-        """Emit a wait for the lock holder in `holder_`."""
-        return self.wait_for("holder_")
+    def wait_for_holder(self, row: str = "r_", table: str | None = None, *, others: str = "") -> list[ast.stmt]:
+        """Emit a wait for the lock holder in `holder_`. The arguments are those of `wait_for`."""
+        return self.wait_for("holder_", row, table, others=others)
+
+    def wait_for_gap(self, index: TableIndex, value: str) -> list[ast.stmt]:
+        """Emit a wait for all the clients that have locked the gap into which the current row's `value` falls."""
+        gaps = f"self._{self.table.name}_gap_{index.column}[u_]"
+        return self.wait_for_holder(others=f"{value} in {gaps}" if index.is_unique else f"r_ in {gaps}[{value}]")
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""
-        return self.fill(innodb_templates.wait_for_row, ROW=row, WRITES=writes, WAIT=self.wait_for_holder())
+        wait = self.wait_for_holder(row, others=f"u_ in self._{self.table.name}_share[{row}]" if writes else "")
+        return self.fill(innodb_templates.wait_for_row, ROW=row, WRITES=writes, WAIT=wait)
 
     def take_lock(self, *, writes: bool) -> list[ast.stmt]:
         """Emit an exclusive or a shared lock on the current row."""
@@ -52,7 +58,7 @@ class InnodbWriter(StatementWriter):
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the scan that locks and processes the latest rows one by one."""
         query, lookup, locks_gaps = self.query, self.lookup, self.splitter.isolation.locks_gaps
-        writes = query.lock != "share"
+        writes = not self.is_shared
         wait = self.wait_for_row("r_", writes=writes)
         on_locked = self.on_locked(wait)
         if not locks_gaps and query.op == "update" and lookup is None:
@@ -125,7 +131,7 @@ class InnodbWriter(StatementWriter):
         claim_id = self.fill(
             innodb_templates.claim_id,
             WRITES=is_upsert,
-            WAIT=self.wait_for_holder(),
+            WAIT=self.wait_for_gap(self.indexes[0], "r_"),
             WAIT_FOR_ROW=self.wait_for_row("r_", writes=is_upsert),
             LOCK=self.take_lock(writes=is_upsert),
             CHANGED=self.check_unchanged("r_"),
@@ -177,7 +183,13 @@ class InnodbWriter(StatementWriter):
         code: list[ast.stmt] = []
         for index in indexes:
             is_new = self.value_changes(index.column, has_old_row=has_old_row)
-            code += self.fill(wait, COLUMN=index.column, IS_NEW=is_new, WAIT=self.wait_for_holder())
+            if wait is innodb_templates.wait_for_gap:
+                block = self.wait_for_gap(index, f"new_.{index.column}")
+            else:
+                block = self.wait_for_holder(
+                    others=f"row_.{index.column} in self._{self.table.name}_keys_{index.column}[u_]"
+                )
+            code += self.fill(wait, COLUMN=index.column, IS_NEW=is_new, WAIT=block)
         return code
 
     def check_unique(
@@ -191,10 +203,10 @@ class InnodbWriter(StatementWriter):
         [column, *others] = columns
         return self.fill(
             innodb_templates.unique_check,
-            WAIT=self.wait_for_holder(),
+            WAIT=self.wait_for_holder("s_"),
             LOCK_KEY=[]
             if others
-            else self.fill(innodb_templates.lock_duplicate, COLUMN=column, WAIT=self.wait_for_holder()),
+            else self.fill(innodb_templates.lock_duplicate, COLUMN=column, WAIT=self.wait_for_holder("s_")),
             TAKEN=on_duplicate,
             **self.key_tests(columns),
         )
@@ -212,11 +224,13 @@ class InnodbWriter(StatementWriter):
             COLUMN=column,
             IS_NEW=self.value_changes(column, has_old_row=self.query.op == "update"),
             CHANGED=self.check_unchanged("p_", parent),
-            WAIT=self.wait_for_holder(),
+            WAIT=self.wait_for_holder("p_", parent),
         )
 
     def check_child(self, child: str, column: str) -> list[ast.stmt]:
-        return self.fill(innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder())
+        return self.fill(
+            innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child)
+        )
 
 
 class _AssignmentInliner(ast.NodeTransformer):

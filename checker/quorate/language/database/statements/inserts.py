@@ -38,7 +38,7 @@ class InsertWriter(LockingWriter):
         )
 
     def insert_title(self) -> list[ast.stmt]:
-        return self.emit(f"title_(self, {', '.join(['r_', *self.write_title()])})")
+        return self.emit(f"title_(self, {', '.join(['id=r_', *self.write_title()])})")
 
     def insert_result(self) -> list[ast.stmt]:
         """Emit the code that stores the new row, or a count of 1 with ON CONFLICT, if the method uses the result."""
@@ -62,7 +62,7 @@ class InsertWriter(LockingWriter):
             templates.upsert,
             ROW=row,
             WAIT=self.wait_for_lock(row),
-            WAIT_FOR_SHARE=self.wait_for_share(row) if is_strong else [],
+            WAIT_FOR_SHARE=self.wait_for_shared(row, is_strong),
             NEW=self.new_row(),
             SET_STRENGTH=self.emit(f"self._{self.table.name}_strong[{row}] = True") if is_strong else [],
             MERGED=self.merged_row(),
@@ -77,7 +77,7 @@ class InsertWriter(LockingWriter):
         code = self.check_unchanged(row)
         if self.query.on_conflict == "update":
             code += self.upsert(row) + (self.store_result("1") if self.result else [])
-            code += self.emit(f'title_(self, "→ conflict: UPDATE", {", ".join([row, *self.write_title()])})')
+            code += self.emit(f'title_(self, "→ conflict: UPDATE", {", ".join([f"id={row}", *self.write_title()])})')
         else:
-            code += self.emit('title_(self, "→ conflict")')
+            code += self.emit(f'title_(self, "→ conflict with", id={row})')
         return code + self.done

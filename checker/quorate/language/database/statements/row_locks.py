@@ -1,4 +1,4 @@
-"""Code generation for statements that lock rows: UPDATE, DELETE and SELECT FOR UPDATE.
+"""Code generation for statements that lock rows: UPDATE, DELETE and locking SELECTs.
 
 A statement first records the matching rows, then locks them one by one. At a row that another client has locked, it
 waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` does in PostgreSQL.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import ast
 
-from quorate.language.database import foreign_keys
+from quorate.language.database import foreign_keys, shared_locks
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.base import BaseStatementWriter
@@ -23,15 +23,19 @@ class LockingWriter(BaseStatementWriter):
         if op == "update":
             unique = [key for key in self.table.unique if {*key} & {*self.query.values}]
             checks = self.emit("new_ = NEW", NEW=self.new_row()) + self.check_unique(unique) + self.check_parents()
-            return checks + self.write_row("new_", self.write_title())
+            return checks + self.write_row("new_", ["id=r_", *self.write_title()])
         if op == "delete":
-            return self.write_row("None", ["r_"])
+            return self.write_row("None", ["id=r_"])
         if op in ("first", "get", "exists"):
             store = self.store_result("True" if op == "exists" else self.result_row())
-            is_advisory = self.table.name == ADVISORY_TABLE
-            report = self.emit("found_ = True", "title_(self, r_)") if is_advisory else self.report_row()
+            report = self.report_row() if op != "exists" else self.emit("found_ = True", self.name_row())
             return store + report + self.emit(f"self._{self.table.name}_todo[W] = set()", "break")
-        return self.collect_row() if op == "rows" else self.count_row()
+        return self.collect_row() if op == "rows" else self.count_row() + self.emit(self.name_row())
+
+    def name_row(self, *words: str) -> str:
+        """Return the statement that adds `words` and the current row's id, or an advisory lock's key, to the title."""
+        row = "key=r_" if self.table.name == ADVISORY_TABLE else "id=r_"
+        return f"title_(self, {', '.join([*map(repr, words), row])})"
 
     def write_row(self, content: str, title: list[str]) -> list[ast.stmt]:
         """Emit the code that replaces the current row with `content`, counts it and titles the step."""
@@ -40,25 +44,44 @@ class LockingWriter(BaseStatementWriter):
 
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the loop that locks and processes the rows that matched when the statement began."""
+        if self.query.session == "unlock":
+            return self.emit("found_ = False") + self.fill(shared_locks.session_unlock, EFFECT=self.row_effect())
         prepare, strong = self.lock_strength()
-        set_strength = [] if strong is None else self.fill(foreign_keys.set_strength, STRONG=strong)
-        on_free = self.fill(templates.lock_row, SET_STRENGTH=set_strength, EFFECT=self.row_effect())
-        if strong:
-            on_shared = self.on_locked(self.wait_for_share("r_"))
-            on_free = self.fill(foreign_keys.unless_shared, STRONG=strong, ON_SHARED=on_shared, ON_FREE=on_free)
+        on_free = self.fill(templates.lock_row, LOCK=self.acquire_row(strong), EFFECT=self.row_effect())
+        if conflicts := self.shared_conflict("r_", "v_", strong):
+            on_held = self.on_locked(self.wait_for_shared("r_", strong))
+            on_free = self.fill(
+                shared_locks.unless_held, CONFLICTS=self.expr(conflicts), ON_HELD=on_held, ON_FREE=on_free
+            )
+        others = self.shared_conflict("r_", "u_", strong) if strong else ""
+        wait = self.wait_for(f"self._{self.table.name}_lock[r_]", "r_", others=others)
         loop = self.fill(
             templates.lock_loop,
             PREPARE=self.or_pass(self.check_unchanged("r_")) + prepare,
-            ON_LOCKED=self.on_locked(self.wait_for_lock("r_")),
+            ON_LOCKED=self.on_locked(wait),
             ON_FREE=on_free,
         )
         return self.emit("found_ = False") + loop + (self.check_orphans() if self.query.op == "delete" else [])
 
+    def acquire_row(self, strong: bool | str | None) -> list[ast.stmt]:
+        """Emit the acquisition of the statement's lock on the current row."""
+        if self.query.session:
+            return self.fill(shared_locks.session_lock, LIMIT=shared_locks.MAX_SESSION_DEPTH)
+        if self.is_shared:
+            return self.emit(f"self._{self.table.name}_readers[r_].add(W)")
+        set_strength = [] if strong is None else self.fill(foreign_keys.set_strength, STRONG=strong)
+        return self.emit(f"self._{self.table.name}_lock[r_] = W") + set_strength
+
     def on_locked(self, wait: list[ast.stmt]) -> list[ast.stmt]:
         """Emit the response to a conflicting lock: fail with NOWAIT, skip the row with SKIP LOCKED, or else `wait`."""
         if self.query.lock == "nowait":
-            return self.failures["locked"]
-        return self.skip_row() if self.query.lock == "skip" else wait
+            return self.emit(self.name_row()) + self.failures["locked"]
+        if self.query.lock != "skip":
+            return wait
+        return (
+            self.emit(self.name_row() if self.table.name == ADVISORY_TABLE else self.name_row("skips"))
+            + self.skip_row()
+        )
 
     def skip_row(self) -> list[ast.stmt]:
         return self.emit(f"self._{self.table.name}_todo[W].discard(r_)")
@@ -71,16 +94,32 @@ class LockingWriter(BaseStatementWriter):
         if not self.splitter.references.is_referenced(self.table.name):
             return [], None
         if self.query.op != "update":
-            return [], True
+            return [], self.query.strength == "update"
         keys = {column for key in self.table.unique for column in key} & {*self.query.values}
         if not keys:
             return [], False
         changes = self.expr(" or ".join(f"new_.{column} != row_.{column}" for column in sorted(keys)))
         return self.fill(foreign_keys.detect_key_change, NEW=self.new_row(), CHANGES_KEY=changes), "strong_"
 
-    def wait_for_share(self, row: str) -> list[ast.stmt]:
-        """Emit a wait for any other client that has a key share lock on a row."""
-        return self.fill(foreign_keys.wait_for_share, ROW=row, WAIT=self.wait_for("v_"))
+    def shared_conflict(self, row: str, client: str, strong: bool | str | None) -> str:
+        """Return the condition that `client` blocks the statement with a shared or session-level lock, or ""."""
+        name, locks, tests = self.table.name, self.splitter.locks, list[str]()
+        if strong:
+            tests.append(f"{'' if strong is True else f'{strong} and '}{client} in self._{name}_share[{row}]")
+        if name in locks.shared_tables and not self.is_shared:
+            tests.append(f"{client} in self._{name}_readers[{row}]")
+        if name == ADVISORY_TABLE and locks.has_session_locks:
+            tests.append(f"{client} == self._{name}_session[{row}]")
+        return f"{client} != W and ({' or '.join(tests)})" if tests else ""
+
+    def wait_for_shared(self, row: str, strong: bool | str | None) -> list[ast.stmt]:
+        """Emit a wait for the other clients whose shared or session-level locks on a row block the statement."""
+        conflicts = self.shared_conflict(row, "v_", strong)
+        if not conflicts:
+            return []
+        others = "" if self.table.name == ADVISORY_TABLE else self.shared_conflict(row, "u_", strong)
+        wait = self.wait_for("v_", row, others=others)
+        return self.fill(shared_locks.wait_for_any, CONFLICTS=self.expr(conflicts), WAIT=wait)
 
     def check_parents(self) -> list[ast.stmt]:
         """Emit the code that checks that the rows referenced by a written row exist, and locks them."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.language.database.step_globals import title_, within_
+from quorate.language.database.step_globals import within_
 from quorate.language.transform.templates import Block, template
 
 # -- steps and waits
@@ -31,10 +31,10 @@ def start_or_resume(self: Any, W: Any, IS_WAITING: Any, START: Block, DEADLOCK: 
 
 
 @template
-def wait(self: Any, W: Any, HOLDER: Any, SHOWN_HOLDER: Any) -> None:
+def wait(self: Any, W: Any, HOLDER: Any, TITLE: Block) -> None:
     """Block the client until the holder of a lock releases it."""
     self._waits[W] = HOLDER
-    title_(self, "waits for", SHOWN_HOLDER)
+    TITLE()
     self._doing[W] = self._Place.LABEL_waits
     return
 
@@ -64,12 +64,11 @@ def lock_loop(self: Any, W: Any, PREPARE: Block, ON_LOCKED: Block, ON_FREE: Bloc
 
 
 @template
-def lock_row(self: Any, W: Any, r_: Any, WHERE: Any, SET_STRENGTH: Block, EFFECT: Block) -> None:
+def lock_row(self: Any, W: Any, r_: Any, WHERE: Any, LOCK: Block, EFFECT: Block) -> None:
     """Lock a row, recheck the condition, and take the row off the work list."""
     row_ = self._TABLE_seen(W, r_)
     if row_ is not None:
-        self._TABLE_lock[r_] = W
-        SET_STRENGTH()
+        LOCK()
         if WHERE:
             EFFECT()
     self._TABLE_todo[W].discard(r_)

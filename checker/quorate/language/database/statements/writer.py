@@ -6,7 +6,7 @@ import ast
 
 from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.program_points import IDLE, TransactionStep
-from quorate.language.database.split_transaction import sql_verb
+from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.inserts import InsertWriter
 
@@ -35,7 +35,7 @@ class StatementWriter(InsertWriter):
         if len(pc_tests) > 1:
             same_args = (f"{name} == {splitter.state_var(name)}" for name in arguments)
             guards += [f"require_({pc_tests[0]} or {test})" for test in same_args]
-        title = self.emit(f'title_(self, "{sql_verb(self.query)}")')
+        title = self.emit(f'title_(self, "{self.heading()}")')
         statements = [*self.emit(*guards), *title, *setup, *body, *self.done]
         choices = {serializable.WITNESS: self.table.id} if self.tracking and self.tracking.needs_witness else {}
         return TransactionStep(label, arguments, statements, self.node, choices)
@@ -77,6 +77,8 @@ class StatementWriter(InsertWriter):
         """Emit the code that titles the step with a scalar result, or handles the case that no row matched."""
         op = self.query.op
         if op in ("count", "exists", "len"):
+            if self.table.name == ADVISORY_TABLE and (self.query.lock == "skip" or self.query.session == "unlock"):
+                return self.emit('title_(self, "→", found_)')
             return self.emit(f'title_(self, "→", {self.result})' if self.result else "pass")
         title = "→ no row" if op in ("update", "delete") else "→ nothing"
         missing = self.failures["missing"] if op == "get" else self.emit(f'title_(self, "{title}")')

@@ -1,0 +1,180 @@
+# ruff: noqa: B007, N803
+"""PostgreSQL's shared row locks and session-level advisory locks, and waits for several holders.
+
+`_jobs_lock` has the holder of a row's exclusive lock, which is FOR UPDATE if `_jobs_strong` is set and FOR NO KEY
+UPDATE otherwise. `_jobs_readers` has the holders of FOR SHARE, which conflicts with both. `_jobs_share` has those of
+FOR KEY SHARE, which conflicts only with FOR UPDATE. (PostgreSQL manual, 13.3.2 and 13.3.5.)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from quorate.language.database.query_parser import TableQuery
+from quorate.language.database.step_globals import within_
+from quorate.language.transform.templates import Block, template
+
+MAX_SESSION_DEPTH = 8
+"""The bound on the number of times that a client holds one session-level advisory lock."""
+
+
+@dataclass(frozen=True)
+class LockUsage:
+    """The optional locks that a model takes: the tables that it locks FOR SHARE, and session-level advisory locks."""
+
+    shared_tables: frozenset[str] = frozenset()
+    has_session_locks: bool = False
+
+    @classmethod
+    def of(cls, queries: Iterable[TableQuery]) -> LockUsage:
+        locking = [query for query in queries if query.lock is not None]
+        shared = frozenset(query.table for query in locking if query.strength == "share")
+        return cls(shared, any(query.session for query in locking))
+
+
+# -- shared row locks. HELD is `share` or `readers`, and SAVED is `saved` followed by a savepoint's number.
+
+
+@template
+def unless_held(self: Any, CONFLICTS: Any, ON_HELD: Block, ON_FREE: Block) -> None:
+    """Test whether the lock of any client `v_` conflicts with the request."""
+    if any(CONFLICTS for v_ in self._Client):
+        ON_HELD()
+    else:
+        ON_FREE()
+
+
+@template
+def wait_for_any(self: Any, CONFLICTS: Any, WAIT: Block) -> None:
+    """Wait if the lock of any client `v_` conflicts with the request."""
+    for v_ in self._Client:
+        if CONFLICTS:
+            WAIT()
+
+
+@template
+def release_readers(self: Any, w: Any) -> None:
+    """Release a client's FOR SHARE locks."""
+    for r in self.TABLE_id:
+        self._TABLE_readers[r].discard(w)
+
+
+@template
+def save_shared(self: Any, w: Any) -> None:
+    """Note the shared locks that a client holds at a savepoint."""
+    for r in self.TABLE_id:
+        if w in self._TABLE_HELD[r]:
+            self._TABLE_HELD_SAVED[r].add(w)
+
+
+@template
+def restore_shared(self: Any, w: Any) -> None:
+    """Release the shared locks that a client took after a savepoint."""
+    for r in self.TABLE_id:
+        if w not in self._TABLE_HELD_SAVED[r]:
+            self._TABLE_HELD[r].discard(w)
+
+
+@template
+def forget_shared(self: Any, w: Any) -> None:
+    """Forget the shared locks noted at a savepoint."""
+    for r in self.TABLE_id:
+        self._TABLE_HELD_SAVED[r].discard(w)
+
+
+@template
+def save_strength(self: Any, w: Any) -> None:
+    """Note the mode of a client's exclusive locks at a savepoint."""
+    for r in self.TABLE_id:
+        if self._TABLE_lock[r] == w:
+            self._TABLE_strong_SAVED[r] = self._TABLE_strong[r]
+
+
+@template
+def restore_strength(self: Any, w: Any) -> None:
+    """Undo the upgrades to FOR UPDATE that followed a savepoint."""
+    for r in self.TABLE_id:
+        if self._TABLE_lock[r] == w:
+            self._TABLE_strong[r] = self._TABLE_strong_SAVED[r]
+
+
+@template
+def forget_strength(self: Any, w: Any) -> None:
+    """Forget the lock modes noted at a savepoint."""
+    for r in self.TABLE_id:
+        if self._TABLE_lock[r] == w:
+            self._TABLE_strong_SAVED[r] = False
+
+
+# -- session-level advisory locks. TABLE is the advisory table.
+
+
+@template
+def session_lock(self: Any, W: Any, r_: Any, LIMIT: Any) -> None:
+    """Acquire a session-level lock once more."""
+    within_(self._TABLE_depth[r_] < LIMIT)
+    self._TABLE_session[r_] = W
+    self._TABLE_depth[r_] += 1
+
+
+@template
+def session_unlock(self: Any, W: Any, EFFECT: Block) -> None:
+    """Release a session-level lock once, if the client holds it."""
+    for r_ in self.TABLE_id:
+        if r_ in self._TABLE_todo[W] and self._TABLE_session[r_] == W:
+            self._TABLE_depth[r_] -= 1
+            if self._TABLE_depth[r_] == 0:
+                self._TABLE_session[r_] = None
+                self._end_waits(W)
+            EFFECT()
+    self._TABLE_todo[W] = set()
+
+
+@template
+def end_session(self: Any, w: Any) -> None:
+    """Roll back the transaction of a client whose connection ends, and release its session-level locks."""
+    self._rollback(w)
+    for r in self.TABLE_id:
+        if self._TABLE_session[r] == w:
+            self._TABLE_session[r] = None
+            self._TABLE_depth[r] = 0
+
+
+# -- waits for several holders. `_waits` has one of them, and `_also_waits` the others.
+
+
+@template
+def note_other_holders(self: Any, W: Any, HOLDER: Any, CONFLICTS: Any) -> None:
+    """Record the clients `u_` other than HOLDER whose locks conflict with the request."""
+    for u_ in self._Client:
+        if u_ != W and u_ != HOLDER and CONFLICTS:
+            self._also_waits[W].add(u_)
+
+
+@template
+def end_waits(self: Any, w: Any) -> None:
+    """End a client's wait, and wake the clients that wait for it. They wait again if another holder remains."""
+    for v in self._Client:
+        if v == w or self._waits[v] == w or w in self._also_waits[v]:
+            self._waits[v] = None
+            self._also_waits[v] = set()
+
+
+@template
+def define_is_deadlocked(Any: Any) -> None:
+    """Define the test of whether a client is on a cycle of waits.
+
+    A server follows one holder at a time, in an order that is not modeled, so it may find the cycle only later.
+    """
+
+    def _is_deadlocked(self: Any, w: Any) -> Any:
+        reached = {v for v in self._Client if v == self._waits[w] or v in self._also_waits[w]}
+        for _ in range(len(self._Client)):
+            reached = {
+                v
+                for v in self._Client
+                if v in reached or any(v == self._waits[u] or v in self._also_waits[u] for u in reached)
+            }
+        return w in reached
