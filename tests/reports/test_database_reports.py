@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 
 MODELS = """\
 from quorate import Bool, Int, Model, MySQL, Node, OperationalError, Param, Party, Record
-from quorate import Postgres, autocommit, eventually, invariant, table, transaction
+from quorate import autocommit, eventually, invariant, table, transaction
 
 
 class Opposite(Model):
@@ -66,8 +66,6 @@ class Switch(Model):
 
 
 class Violated(Switch):
-    db = Postgres()
-
     @invariant
     def stays_zero(self):
         return not self.rows.filter(n=1).exists()
@@ -80,8 +78,6 @@ class Overflows(Switch):
 
 
 class Starves(Switch):
-    db = Postgres()
-
     @eventually
     def switched(self):
         return self.rows.filter(n=1).exists()
@@ -157,6 +153,15 @@ def test_reports_and_diagrams_have_no_generated_name(quorate, command):
     assert run.out
     pictures = [path.read_text() for suffix in ("svg", "dot") for path in Path().rglob(f"*.{suffix}")]
     assert [match[0] for text in (run.out, run.err, *pictures) for match in GENERATED_NAME.finditer(text)] == []
+
+
+@pytest.mark.parametrize("edit", [("row.update(n=1)", "pass"), ("select_for_update().first()", "first()")])
+def test_replay_on_edited_model_has_no_generated_name(quorate, edit):
+    quorate("check", "db.py:Violated")
+    Path("edited.py").write_text(MODELS.replace(*edit))
+    run = quorate("show", "--model", "edited.py:Violated")
+    assert "has no such statement in switch" in run.out
+    assert not GENERATED_NAME.search(run.out)
 
 
 def test_diagram_keeps_whole_titles(quorate):

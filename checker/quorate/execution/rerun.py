@@ -31,7 +31,7 @@ from quorate.execution.replay_recorded import (
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.execution.state_estimation import StepPattern, violated_constraint
 from quorate.language.display_hints import hidden_variables
-from quorate.language.generated_steps import explain_lock_cycle, step_label
+from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
@@ -150,6 +150,9 @@ class _Rerunner:
         names = [step.name for step in self.model.actions if step.kind != "init"]
         names += loss_actions(self.model.variables)
         if action is not None and action not in names:
+            methods = {method for name in names if (method := transaction_of(self.model, name))}
+            if method := max((name for name in methods if action.startswith(f"{name}_")), key=len, default=None):
+                raise _UndecidedError(reasons.MissingFromModel(self.model_name, "such statement in", method, None))
             hint = did_you_mean(action, names)
             raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action", action, hint))
 

@@ -85,7 +85,7 @@ def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterato
     if any(re.search(r"\bpossible\b", step.title) for step in steps if transaction_of(model, step.action)):
         yield (
             "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
-            "query plans and on which rows share a page, so the statement may succeed instead."
+            "query plans and on which rows share a page, so the script rolls back in place of the failing statement."
         )
     victims = [index for index, step in enumerate(steps) if is_deadlock_victim(step)]
     ends_in_deadlock = bool(steps) and steps[-1].state is not None and explain_lock_cycle(model.at(steps[-1].state))
@@ -175,7 +175,7 @@ def _session_lines(model: Model, steps: Sequence[Transition], session_setup: str
         if client in waiting:
             yield SessionLine(client, "", f"resumes: {_result_note(step.title)}".removesuffix(": "))
             statements = [pair for pair in statements if not pair[1].startswith("INSERT") and pair[1] != blocked]
-        elif re.match(r"COMMIT (?!is )", step.title) and (None, "COMMIT") not in statements:
+        elif re.match(r"COMMIT (?!is |\(possible)", step.title) and (None, "COMMIT") not in statements:
             # The step of a COMMIT that waits or fails records only its consequences.
             statements.insert(0, (None, "COMMIT"))
         elif not statements:
@@ -199,5 +199,7 @@ def _session_lines(model: Model, steps: Sequence[Transition], session_setup: str
 
 def _result_note(title: str) -> str:
     """Extract the statement's result, or the lock that it waits for, from a step's title."""
+    if "(possible" in title:
+        return title
     start = min((title.find(mark) for mark in ("→", "waits for") if mark in title), default=len(title))
     return title[start:].removeprefix("→ ")

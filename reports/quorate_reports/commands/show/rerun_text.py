@@ -46,9 +46,12 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
 
 
 def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) -> None:
+    # A database model keeps its locks and the progress of its transactions in hidden variables.
+    names = (*replay.recorded.steps[0].state, *replay.gained)
+    generated = {name for name in names if name.startswith("_")} if "_doing" in names else set()
     differences: Sequence[tuple[str, tuple[str, ...]]] = (
-        ("gained the variables", replay.gained),
-        ("lost the variables", replay.lost),
+        ("gained the variables", tuple(name for name in replay.gained if name not in generated)),
+        ("lost the variables", tuple(name for name in replay.lost if name not in generated)),
         ("lost the parameters", tuple(lost_parameters)),
     )
     for phrase, names in differences:
@@ -59,6 +62,8 @@ def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[
         subject = f"the state after step {number}" if number else "the initial state"
         page.line((f"{subject} differs from the saved trace:", WARN))
         old, new = replay.recorded.steps[number].state, replay.outcome.trace.steps[number].state
-        variables = replay.divergence.variables
+        variables = [name for name in replay.divergence.variables if name not in generated]
+        if not variables:
+            page.line("in the progress, locks or uncommitted rows of a transaction", indent=DETAIL_INDENT)
         for change in diff_states({name: old[name] for name in variables}, {name: new[name] for name in variables}):
             page.line(*change_segments(change), indent=DETAIL_INDENT)
