@@ -150,7 +150,7 @@ class MissingFromModel:
     """An action or property of the trace that the model lacks. `hint` suggests a similar name."""
 
     model: str
-    what: Literal["property", "action", "action or property"]
+    what: Literal["property", "action", "action or property", "such statement in"]
     name: str
     hint: str | None = None
 
