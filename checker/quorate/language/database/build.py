@@ -19,6 +19,7 @@ from quorate.language.database.non_transactional_access import check_helper_call
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.reference_checks import queue_variables
 from quorate.language.database.shared_locks import LockUsage
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.step_globals import STEP_GLOBALS
@@ -143,7 +144,7 @@ class _DatabaseBuilder:
             locks=locks,
             waits_for_several=any(splitter.waits_for_several for splitter in splitters),
         )
-        references = ForeignKeys(self.schema.tables)
+        references = ForeignKeys(self.schema.tables, self.schema.db)
         variables = DatabaseVariables(self.model, self.clients.type, references, traits)
         variables.declare_clients(point.label for splitter in splitters for point in splitter.points.values())
         if self.schema.db.lost_commits != 0:
@@ -152,6 +153,8 @@ class _DatabaseBuilder:
             declare(self.model, "_lost", Int(0, self.schema.db.lost_commits, init=0, hidden=True))
         for table in self.schema.tables.values():
             variables.declare_table(table)
+        for name, value in queue_variables(references, self.clients.type, self.schema.tables, traits.savepoints):
+            declare(self.model, name, value)
         if traits.is_serializable:
             for name, value in serializable.declarations(self.clients.type, self.schema.tables, traits.key_columns):
                 declare(self.model, name, value)

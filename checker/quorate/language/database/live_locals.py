@@ -38,7 +38,7 @@ class TransactionMethod:
     ) -> None:
         """Parse and normalize the method. Raises TransformError if its parameters differ from the decorator's."""
         self.name, self.method, self.tables = name, method, tables
-        self.references = ForeignKeys(tables)
+        self.references = ForeignKeys(tables, db)
         level = db.level(method.isolation or db.isolation)
         self.isolation, self.begin_sql = db.levels[level], db.begins.replace("LEVEL", level)
         self.loses_commits = db.lost_commits != 0

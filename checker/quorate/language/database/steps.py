@@ -10,12 +10,15 @@ from quorate.language.database.dialects import serializable_templates
 from quorate.language.database.live_locals import LocalPromoted
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.statements import templates
 from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter
 from quorate.language.database.step_globals import in_sql_, require_, title_
 from quorate.language.transform.continuations import Continuation
 from quorate.language.transform.templates import Block, TemplateScope, template
+from quorate.language.transform.text_templates import parse_expr
 
 
 @template
@@ -24,6 +27,32 @@ def commit(self: Any, W: Any, DONE: Block) -> None:
     in_sql_(self, None, "COMMIT")
     self._commit(W)
     DONE()
+
+
+@template
+def checked_commit(self: Any, W: Any, DEADLOCK: Block, CHECKS: Block, DONE: Block) -> None:
+    """Start or resume a COMMIT with deferred checks. A client that resumes while blocked is a deadlock victim."""
+    require_(
+        self._doing[W] == self._Place.LABEL
+        or (self._doing[W] == self._Place.LABEL_waits and (self._waits[W] is None or self._is_deadlocked(W)))
+    )
+    title_(self, "COMMIT")
+    if self._doing[W] == self._Place.LABEL:
+        in_sql_(self, None, "COMMIT")
+    elif self._waits[W] is not None:
+        DEADLOCK()
+    CHECKS()
+    DONE()
+
+
+@template
+def check_before_lost_commit(self: Any, W: Any, done: Any, CHECKS: Block) -> None:
+    """Allow a lost COMMIT to take effect only if its deferred checks pass."""
+    require_(
+        self._doing[W] == self._Place.LABEL or (self._doing[W] == self._Place.LABEL_waits and self._waits[W] is None)
+    )
+    if done:
+        CHECKS()
 
 
 @template
@@ -120,6 +149,11 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
     steps = [_normal_step(splitter, point), *_possible_aborts(splitter, point)]
     if point.op == "commit" and splitter.loses_commits:
         body = splitter.emit(_pc_guard(point), point.node)
+        if _defers_checks(splitter):
+            scope, impossible = _scope(splitter, point), splitter.emit("require_(False)", point.node)
+            queue = CheckQueue(splitter.references, scope.bind(FOREIGN=impossible, SERIALIZE=impossible))
+            checks = queue.run(splitter.isolation, lambda _: impossible)
+            body = scope.statements(check_before_lost_commit, LABEL=point.label, CHECKS=checks)
         if splitter.isolation.is_serializable:
             body += splitter.emit("require_(not (done and self._must_abort(W)))", point.node)
         body += _scope(splitter, point).statements(lost_commit)
@@ -157,10 +191,36 @@ def _pc_guard(point: ProgramPoint) -> str:
     return f"require_(self._doing[W] == self._Place.{point.label})"
 
 
+def _defers_checks(splitter: TransactionSplitter) -> bool:
+    return splitter.references.is_deferred and bool(splitter.references.check_slots)
+
+
+def _checked_commit(splitter: TransactionSplitter, point: ProgramPoint) -> list[ast.stmt]:
+    """Emit a COMMIT that first runs the deferred foreign key checks, and so may wait or fail."""
+    assert point.block.outer is not None
+    isolation = splitter.isolation
+    errors = ["foreign", *["deadlock"] * (not isolation.has_one_writer), *["serialize"] * isolation.first_updater_wins]
+    failures = {error.upper(): splitter.emit_failure(point.block, error, point.node) for error in errors}
+    scope = _scope(splitter, point).bind(LABEL=point.label, DEADLOCK=[]).bind(**failures)
+
+    def wait_for(holder: str) -> list[ast.stmt]:
+        sources = holder, splitter.clients.title_source(holder)
+        client, shown = (parse_expr(source, point.node, splitter.base_parts) for source in sources)
+        return scope.statements(templates.wait, HOLDER=client, SHOWN_HOLDER=shown)
+
+    done = splitter.emit("self._commit(W)", point.node) + splitter.lower_rest(point.block.outer, has_queried=True)
+    if isolation.is_serializable:
+        done = scope.statements(serializable_templates.commit_or_abort, DONE=done)
+    checks = CheckQueue(splitter.references, scope).run(isolation, wait_for)
+    return scope.statements(checked_commit, CHECKS=checks, DONE=done)
+
+
 def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> TransactionStep:
     if isinstance(point.op, TableQuery):
         return _make_writer(splitter, point).build_step(None, has_predecessor=True)
     guard = splitter.emit(_pc_guard(point), point.node)
+    if point.op == "commit" and _defers_checks(splitter):
+        return TransactionStep(point.label, (), _checked_commit(splitter, point), point.node)
     if point.op == "commit":
         assert point.block.outer is not None
         scope = _scope(splitter, point)

@@ -13,6 +13,7 @@ from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 
@@ -49,6 +50,7 @@ def helper_methods(
     writer = _HelperWriter(tables, references, traits, origin)
     if traits.is_serializable:
         yield from writer.conflicts.methods()
+    yield from writer.checks.methods()
     for name in tables:
         yield from writer.table_methods(name)
     for number in traits.savepoints:
@@ -70,6 +72,7 @@ class _HelperWriter:
         self.tables, self.references, self.traits = tables, references, traits
         self.scope = TemplateScope(origin)
         self.conflicts = serializable.ConflictTracking(origin, tables, traits.key_columns)
+        self.checks = CheckQueue(references, self.scope)
         self.table_scopes = {name: self.scope.bind(TABLE=name) for name in tables}
 
     def method(self, name: str, body: list[ast.stmt]) -> ast.FunctionDef:
@@ -89,11 +92,11 @@ class _HelperWriter:
     def savepoint_methods(self, number: int) -> Iterator[ast.FunctionDef]:
         saved = f"saved{number}"
         save = self.per_restored_lock(number, shared_locks.save_shared, shared_locks.save_strength)
-        yield self.method(f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save)
-        forget = self.forget_locks(number)
+        yield self.method(f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save + self.checks.save(number))
+        forget = self.forget_locks(number) + self.checks.release(number)
         yield self.method(f"_release{number}", self.per_table(templates.release_savepoint, SAVED=saved) + forget)
         code = self.per_restored_lock(number, shared_locks.restore_shared, shared_locks.restore_strength)
-        code += self.forget_locks(number)
+        code += self.forget_locks(number) + self.checks.roll_back_to(number)
         for table in self.table_scopes.values():
             if self.traits.locks_scans:
                 code += table.statements(innodb_locks.clear_inserts)
@@ -133,6 +136,7 @@ class _HelperWriter:
 
     def rollback(self) -> list[ast.stmt]:
         code = [node for number in self.traits.savepoints for node in self.forget_locks(number)]
+        code += self.checks.roll_back(self.traits.savepoints)
         for table in self.table_scopes.values():
             for number in self.traits.savepoints:
                 code += table.statements(templates.release_savepoint, SAVED=f"saved{number}")

@@ -12,9 +12,11 @@ from quorate.language.database.captured_arguments import capture_arguments
 from quorate.language.database.dialects import serializable, serializable_templates
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.database.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
 from quorate.language.database.sql import INNODB_SHARE_MODE, LOCK_MODES, WAIT_POLICIES, alternate_parts, sql_parts
 from quorate.language.database.statements import templates
+from quorate.language.declarations import Option
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import parse_expr
@@ -67,6 +69,7 @@ class BaseStatementWriter:
             splitter.isolation.undoes_statements and can_fail and not (autocommit and not query.on_conflict)
         )
         if self.needs_undo:
+            splitter.needs_undo = True
             self.done = self.emit("self._release0(W)") + self.done
         self.tracking = None
         if splitter.isolation.is_serializable:
@@ -74,13 +77,29 @@ class BaseStatementWriter:
             self.tracking = serializable.StatementTracking(self.scope, query, self.where, result)
             if autocommit:
                 self.done = self.fill(serializable_templates.commit_or_abort, DONE=self.done)
+        slots = self._queued_slots() if "foreign" in self.failures else []
+        self.runs_checks = bool(slots)
+        if self.runs_checks:
+            checks = CheckQueue(splitter.references, self.scope, slots)
+            self.done = checks.run(splitter.isolation, self.wait_for) + self.done
+
+    def _queued_slots(self) -> list[tuple[str, str]]:
+        """Return the slots in which the statement may queue a foreign key check."""
+        op = self.query.op
+        return [
+            (table, slot)
+            for table, slot in self.splitter.references.check_slots
+            if table == self.table.name and (op == "delete" if slot == "id" else op in ("create", "update"))
+        ]
 
     def _possible_failures(self) -> list[str]:
         """Return the keys of `FAILURES` that this statement can raise."""
         query, failures = self.query, []
         if (query.op in ("create", "update") and self.table.unique) or query.op == "create":
             failures.append("unique")
-        if any(self.splitter.references.parents(query.table)) or self.splitter.references.is_referenced(query.table):
+        references = self.splitter.references
+        is_deferred = references.is_deferred and self.point.block.transaction is not None
+        if not is_deferred and (any(references.parents(query.table)) or references.is_referenced(query.table)):
             failures.append("foreign")
         if query.lock == "nowait":
             failures.append("locked")
@@ -233,11 +252,12 @@ class BaseStatementWriter:
 
     def key_tests(self, columns: tuple[str, ...]) -> dict[str, ast.expr]:
         """Return the tests of whether the committed, uncommitted and visible versions of row `s_` have the new key."""
+        # NULLs are distinct, so a key that contains one has no duplicates.
+        is_known = [f"new_.{name} is not None" for name in columns if isinstance(self.table.columns[name], Option)]
 
         def has_key(row: str) -> ast.expr:
-            return self.expr(
-                " and ".join([f"{row} is not None", *(f"{row}.{name} == new_.{name}" for name in columns)])
-            )
+            is_equal = (f"{row}.{name} == new_.{name}" for name in columns)
+            return self.expr(" and ".join([f"{row} is not None", *is_known, *is_equal]))
 
         return {
             "OLD_HAS_KEY": has_key(f"self.{self.table.name}[s_]"),

@@ -112,7 +112,7 @@ class InnodbWriter(StatementWriter):
     def row_effect(self) -> list[ast.stmt]:
         """Emit the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
         if self.query.op == "delete":
-            return self.wait_for_keys() + self.check_orphans() + super().row_effect()
+            return self.wait_for_keys() + super().row_effect()
         return super().row_effect()
 
     def new_values(self) -> dict[str, ast.expr]:
@@ -146,7 +146,7 @@ class InnodbWriter(StatementWriter):
             CLAIM_ID=claim_id,
             PUT=self.fill(templates.insert_row),
             CLASH=self.check_unique(self.table.unique, undo + self.on_conflict("s_")),
-            CHECK_PARENTS=self.check_parents(),
+            CHECK_PARENTS=self.check_parents(old=None),
             TITLE=self.insert_title(),
             RESULT=self.insert_result(),
         )
@@ -163,7 +163,7 @@ class InnodbWriter(StatementWriter):
             MERGED=self.merged_row(),
             WAIT_FOR_KEYS=self.wait_for_keys(),
             CLASH=self.check_unique(self.table.unique) if row == "r_" else [],
-            CHECK_PARENTS=self.check_parents(),
+            CHECK_PARENTS=self.check_parents(row),
         )
 
     def changed_indexes(self) -> list[TableIndex]:
@@ -211,26 +211,36 @@ class InnodbWriter(StatementWriter):
             **self.key_tests(columns),
         )
 
-    def check_parents(self) -> list[ast.stmt]:
+    def check_parents(self, row: str = "r_", old: str | None = "row_") -> list[ast.stmt]:
         """Emit the code that checks and locks the referenced rows, and waits for gap locks on the new values."""
-        is_update = self.query.op == "update"
-        gap_waits = self.per_index(innodb_templates.wait_for_gap, self.changed_indexes(), has_old_row=is_update)
-        return super().check_parents() + gap_waits
+        code: list[ast.stmt] = []
+        for column, parent in self.splitter.references.parents(self.table.name):
+            if column in self.query.values:
+                code += self.check_parent(column, parent, has_old_row=old is not None)
+        gap_scope = self.scope.bind(ROW=row)
+        for index in self.changed_indexes():
+            is_new = self.value_changes(index.column, has_old_row=old is not None)
+            code += gap_scope.statements(
+                innodb_templates.wait_for_gap, COLUMN=index.column, IS_NEW=is_new, WAIT=self.wait_for_holder()
+            )
+        return code
 
-    def check_parent(self, column: str, parent: str) -> list[ast.stmt]:
+    def check_parent(self, column: str, parent: str, *, has_old_row: bool) -> list[ast.stmt]:
         return self.fill(
             innodb_templates.lock_parent,
             PARENT=parent,
             COLUMN=column,
-            IS_NEW=self.value_changes(column, has_old_row=self.query.op == "update"),
+            IS_NEW=self.value_changes(column, has_old_row=has_old_row),
             CHANGED=self.check_unchanged("p_", parent),
             WAIT=self.wait_for_holder("p_", parent),
         )
 
-    def check_child(self, child: str, column: str) -> list[ast.stmt]:
-        return self.fill(
-            innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child)
-        )
+    def check_orphans(self) -> list[ast.stmt]:
+        """Emit a failure if a child row references the deleted row."""
+        code: list[ast.stmt] = []
+        for child, column in self.splitter.references.children(self.table.name):
+            code += self.fill(innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child))
+        return code
 
 
 class _AssignmentInliner(ast.NodeTransformer):

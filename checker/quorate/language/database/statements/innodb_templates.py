@@ -135,10 +135,10 @@ def wait_for_key(self: Any, W: Any, row_: Any, IS_NEW: Any, WAIT: Block) -> None
 
 
 @template
-def wait_for_gap(self: Any, W: Any, new_: Any, r_: Any, IS_NEW: Any, WAIT: Block) -> None:
+def wait_for_gap(self: Any, W: Any, new_: Any, ROW: Any, IS_NEW: Any, WAIT: Block) -> None:
     """Wait for a lock on the index gap into which a new value falls."""
     if IS_NEW:
-        holder_ = self._TABLE_gap_holder_COLUMN(W, new_.COLUMN, r_)
+        holder_ = self._TABLE_gap_holder_COLUMN(W, new_.COLUMN, ROW)
         if holder_ is not None:
             WAIT()
 

@@ -17,15 +17,15 @@ class InsertWriter(LockingWriter):
             raise self.splitter.parser.error("Q704", "the conflict target is ambiguous", self.node, hint)
         # ON CONFLICT DO UPDATE targets one constraint: the primary key, if an id is given.
         on_clash = None if query.on_conflict == "update" and query.key is not None else self.on_conflict("s_")
-        checks = self.check_unique(self.table.unique, on_clash) + self.check_parents()
+        checks = self.check_unique(self.table.unique, on_clash)
         write, insert = self.emit("new_ = NEW", NEW=self.new_row()), self.fill(templates.insert_row)
-        if query.on_conflict:
+        if query.on_conflict and (on_clash is not None or not checks):
             write += checks + insert
         else:
             # Reserve the id first, so that it stays taken while waiting on another constraint.
             todo = f"self._{self.table.name}_todo[W]"
             write += insert + self.emit(f"{todo}.add(r_)") + checks + self.emit(f"{todo}.discard(r_)")
-        write += self.insert_title() + self.insert_result()
+        write += self.check_parents(old=None) + self.insert_title() + self.insert_result()
         if query.key is None:
             return self.fill(templates.insert_at_free_id, IN_SQL=self.emit_sql_hint(), WRITE=write)
         return self.fill(
@@ -57,7 +57,8 @@ class InsertWriter(LockingWriter):
 
     def upsert(self, row: str) -> list[ast.stmt]:
         """Emit an update of the conflicting `row`."""
-        is_strong = self.splitter.references.is_referenced(self.table.name) and self.sets_unique_column()
+        is_referenced = self.splitter.references.is_referenced(self.table.name)
+        is_strong = is_referenced and self.sets_unique_column()
         return self.fill(
             templates.upsert,
             ROW=row,
@@ -66,7 +67,8 @@ class InsertWriter(LockingWriter):
             NEW=self.new_row(),
             SET_STRENGTH=self.emit(f"self._{self.table.name}_strong[{row}] = True") if is_strong else [],
             MERGED=self.merged_row(),
-            CLASH=self.check_unique(self.table.unique) if row == "r_" else [],
+            CLASH=(self.check_unique(self.table.unique) if row == "r_" else []) + self.check_parents(row, "found_"),
+            GONE={"is_gone": self.expr(f"self._{self.table.name}_strong[{row}]")} if is_referenced else {},
         )
 
     def on_conflict(self, row: str) -> list[ast.stmt]:

@@ -25,7 +25,7 @@ class LockingWriter(BaseStatementWriter):
             checks = self.emit("new_ = NEW", NEW=self.new_row()) + self.check_unique(unique) + self.check_parents()
             return checks + self.write_row("new_", ["id=r_", *self.write_title()])
         if op == "delete":
-            return self.write_row("None", ["id=r_"])
+            return self.check_orphans() + self.write_row("None", ["id=r_"])
         if op in ("first", "get", "exists"):
             store = self.store_result("True" if op == "exists" else self.result_row())
             report = self.report_row() if op != "exists" else self.emit("found_ = True", self.name_row())
@@ -61,7 +61,7 @@ class LockingWriter(BaseStatementWriter):
             ON_LOCKED=self.on_locked(wait),
             ON_FREE=on_free,
         )
-        return self.emit("found_ = False") + loop + (self.check_orphans() if self.query.op == "delete" else [])
+        return self.emit("found_ = False") + loop
 
     def acquire_row(self, strong: bool | str | None) -> list[ast.stmt]:
         """Emit the acquisition of the statement's lock on the current row."""
@@ -121,22 +121,22 @@ class LockingWriter(BaseStatementWriter):
         wait = self.wait_for("v_", row, others=others)
         return self.fill(shared_locks.wait_for_any, CONFLICTS=self.expr(conflicts), WAIT=wait)
 
-    def check_parents(self) -> list[ast.stmt]:
-        """Emit the code that checks that the rows referenced by a written row exist, and locks them."""
-        parents = self.splitter.references.parents(self.table.name)
-        written = [(column, parent) for column, parent in parents if column in self.query.values]
-        return [node for column, parent in written for node in self.check_parent(column, parent)]
-
-    def check_parent(self, column: str, parent: str) -> list[ast.stmt]:
-        checks_version = self.splitter.isolation.first_updater_wins
-        deleted = self.or_pass(self.fill(foreign_keys.check_parent, PARENT=parent) if checks_version else [])
-        wait = self.wait_for_lock("p_", parent)
-        return self.fill(foreign_keys.lock_parent, PARENT=parent, COLUMN=column, WAIT=wait, DELETED=deleted)
+    def check_parents(self, row: str = "r_", old: str | None = "row_") -> list[ast.stmt]:
+        """Emit the queuing of foreign key checks, before `new_` replaces `old` (None in an INSERT) at the id `row`."""
+        name, code = self.table.name, list[ast.stmt]()
+        for column, _ in self.splitter.references.parents(name):
+            enqueue = self.emit(f"self._{name}_enqueue_{column}(W, {row})")
+            reasons = [f"new_.{column} != {old}.{column}"] if column in self.query.values else []
+            if not self.splitter.isolation.has_one_writer:
+                # PostgreSQL checks even an unchanged key if this transaction wrote the replaced row version.
+                reasons.append(f"self._{name}_new[{row}] is not None")
+            if old is None:
+                code += enqueue
+            elif reasons:
+                code += self.fill(templates.run_if, CONDITION=self.expr(" or ".join(reasons)), BODY=enqueue)
+        return code
 
     def check_orphans(self) -> list[ast.stmt]:
-        """Emit a failure if a child row references a deleted row."""
-        children = self.splitter.references.children(self.table.name)
-        return [node for child, column in children for node in self.check_child(child, column)]
-
-    def check_child(self, child: str, column: str) -> list[ast.stmt]:
-        return self.fill(foreign_keys.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_lock("c_", child))
+        """Emit the queuing of the check that no child references the deleted row."""
+        name = self.table.name
+        return self.emit(f"self._{name}_enqueue_id(W, r_)") if self.splitter.references.is_referenced(name) else []

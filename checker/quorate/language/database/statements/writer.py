@@ -19,6 +19,8 @@ class StatementWriter(InsertWriter):
         label, splitter = self.point.label, self.splitter
         setup = [*self.captures, *self.emit_setup()]
         body, pc_tests = self.body(), list[str]()
+        if self.runs_checks:
+            body = self.fill(templates.run_if, CONDITION=self.expr("W not in self._checking"), BODY=body)
         if prologue is not None:
             pc_tests.append(f"self._doing[W] == self._Place.{IDLE}")
             is_idle = self.expr(pc_tests[0])
