@@ -39,7 +39,8 @@ class ForeignKeys:
         return ((child, column) for child, column, parent in self._edges if parent == table)
 
     def is_referenced(self, table: str) -> bool:
-        return any(self.children(table))
+        """Return True if foreign key checks lock rows of `table`: a parent, or outside InnoDB also a child."""
+        return any(self.children(table)) or any(name == table for name, _ in self.check_slots)
 
 
 def as_foreign_key(kind: Declaration) -> RowReference | None:

@@ -142,7 +142,7 @@ def parent_changed(self: Any, W: Any, p_: Any, SERIALIZE: Block) -> None:
 
 
 @template
-def check_children(self: Any, W: Any, q_: Any, IS_EXCLUSIVE: Any, CHANGED: Block, WAIT: Block, FOREIGN: Block) -> None:
+def check_children(self: Any, W: Any, q_: Any, CHANGED: Block, WAIT: Block, FOREIGN: Block) -> None:
     """Fail if a child references a deleted row, first waiting for a key share lock on that child."""
     if self._PARENT_now(W, q_) is None:
         for c_ in self.CHILD_id:
@@ -150,7 +150,7 @@ def check_children(self: Any, W: Any, q_: Any, IS_EXCLUSIVE: Any, CHANGED: Block
             CHANGED()
             self._CHILD_todo[W].discard(c_)
             if child_ is not None and child_.COLUMN == q_:
-                if self._CHILD_lock[c_] is not None and self._CHILD_lock[c_] != W and IS_EXCLUSIVE:
+                if self._CHILD_lock[c_] is not None and self._CHILD_lock[c_] != W and self._CHILD_strong[c_]:
                     self._CHILD_todo[W].add(c_)
                     WAIT()
                 FOREIGN()
@@ -162,15 +162,3 @@ def child_changed(self: Any, W: Any, c_: Any, child_: Any, SERIALIZE: Block) -> 
     if c_ in self._CHILD_todo[W] and self._CHILD_old[W][c_] is not None:
         if child_ is None or self._CHILD_old[W][c_].row is not None:
             SERIALIZE()
-
-
-@template
-def is_strong(self: Any, c_: Any) -> Any:
-    """Test whether the lock on a child conflicts with key share."""
-    return self._CHILD_strong[c_]
-
-
-@template
-def is_not_updated(self: Any, c_: Any) -> Any:
-    """Like `is_strong`, for a table that does not record lock strengths."""
-    return self._CHILD_new[c_] is None or self._CHILD_new[c_].row is None

@@ -20,8 +20,8 @@ from quorate.language.declarations import Declaration, Int
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 
-WaitEmitter = Callable[[str], list[ast.stmt]]
-"""A function that emits a wait for the client that an expression denotes."""
+WaitEmitter = Callable[[str, str], list[ast.stmt]]
+"""A function that emits a wait for the lock on a row, given the row's variable and its table."""
 
 
 def queue_variables(
@@ -95,17 +95,15 @@ class CheckQueue:
     ) -> list[ast.stmt]:
         scope = self.scope.bind(CHILD=child, COLUMN=column, PARENT=parent)
         changed = scope.statements(templates.parent_changed) if isolation.first_updater_wins else []
-        return scope.statements(templates.check_parent, CHANGED=changed, WAIT=wait_for(f"self._{parent}_lock[p_]"))
+        return scope.statements(templates.check_parent, CHANGED=changed, WAIT=wait_for("p_", parent))
 
     def _check_children(self, parent: str, isolation: Isolation, wait_for: WaitEmitter) -> list[ast.stmt]:
         code: list[ast.stmt] = []
         for child, column in self.references.children(parent):
             scope = self.scope.bind(CHILD=child, COLUMN=column, PARENT=parent)
-            is_referenced = self.references.is_referenced(child)
             code += scope.statements(
                 templates.check_children,
                 CHANGED=scope.statements(templates.child_changed) if isolation.first_updater_wins else [],
-                IS_EXCLUSIVE=scope.expression(templates.is_strong if is_referenced else templates.is_not_updated),
-                WAIT=wait_for(f"self._{child}_lock[c_]"),
+                WAIT=wait_for("c_", child),
             )
         return code

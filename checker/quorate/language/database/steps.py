@@ -152,7 +152,7 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
         if _defers_checks(splitter):
             scope, impossible = _scope(splitter, point), splitter.emit("require_(False)", point.node)
             queue = CheckQueue(splitter.references, scope.bind(FOREIGN=impossible, SERIALIZE=impossible))
-            checks = queue.run(splitter.isolation, lambda _: impossible)
+            checks = queue.run(splitter.isolation, lambda *_: impossible)
             body = scope.statements(check_before_lost_commit, LABEL=point.label, CHECKS=checks)
         if splitter.isolation.is_serializable:
             body += splitter.emit("require_(not (done and self._must_abort(W)))", point.node)
@@ -203,10 +203,11 @@ def _checked_commit(splitter: TransactionSplitter, point: ProgramPoint) -> list[
     failures = {error.upper(): splitter.emit_failure(point.block, error, point.node) for error in errors}
     scope = _scope(splitter, point).bind(LABEL=point.label, DEADLOCK=[]).bind(**failures)
 
-    def wait_for(holder: str) -> list[ast.stmt]:
-        sources = holder, splitter.clients.title_source(holder)
-        client, shown = (parse_expr(source, point.node, splitter.base_parts) for source in sources)
-        return scope.statements(templates.wait, HOLDER=client, SHOWN_HOLDER=shown)
+    def wait_for(row: str, table: str) -> list[ast.stmt]:
+        holder = f"self._{table}_lock[{row}]"
+        title = f'title_(self, "waits for", {splitter.clients.title_source(holder)}, "on {table}", id={row})'
+        client = parse_expr(holder, point.node, splitter.base_parts)
+        return scope.statements(templates.wait, HOLDER=client, TITLE=splitter.emit(title, point.node))
 
     done = splitter.emit("self._commit(W)", point.node) + splitter.lower_rest(point.block.outer, has_queried=True)
     if isolation.is_serializable:

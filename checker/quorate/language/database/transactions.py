@@ -92,7 +92,9 @@ class _HelperWriter:
     def savepoint_methods(self, number: int) -> Iterator[ast.FunctionDef]:
         saved = f"saved{number}"
         save = self.per_restored_lock(number, shared_locks.save_shared, shared_locks.save_strength)
-        yield self.method(f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save + self.checks.save(number))
+        yield self.method(
+            f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save + self.checks.save(number)
+        )
         forget = self.forget_locks(number) + self.checks.release(number)
         yield self.method(f"_release{number}", self.per_table(templates.release_savepoint, SAVED=saved) + forget)
         code = self.per_restored_lock(number, shared_locks.restore_shared, shared_locks.restore_strength)

@@ -81,7 +81,7 @@ class BaseStatementWriter:
         self.runs_checks = bool(slots)
         if self.runs_checks:
             checks = CheckQueue(splitter.references, self.scope, slots)
-            self.done = checks.run(splitter.isolation, self.wait_for) + self.done
+            self.done = checks.run(splitter.isolation, self.wait_for_lock) + self.done
 
     def _queued_slots(self) -> list[tuple[str, str]]:
         """Return the slots in which the statement may queue a foreign key check."""

@@ -36,10 +36,12 @@ class InnodbWriter(StatementWriter):
         """Emit a wait for the lock holder in `holder_`. The arguments are those of `wait_for`."""
         return self.wait_for("holder_", row, table, others=others)
 
-    def wait_for_gap(self, index: TableIndex, value: str) -> list[ast.stmt]:
+    def wait_for_gap(self, index: TableIndex, value: str, row: str = "r_") -> list[ast.stmt]:
         """Emit a wait for all the clients that have locked the gap into which the current row's `value` falls."""
         gaps = f"self._{self.table.name}_gap_{index.column}[u_]"
-        return self.wait_for_holder(others=f"{value} in {gaps}" if index.is_unique else f"r_ in {gaps}[{value}]")
+        return self.wait_for_holder(
+            row, others=f"{value} in {gaps}" if index.is_unique else f"{row} in {gaps}[{value}]"
+        )
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""
@@ -220,9 +222,8 @@ class InnodbWriter(StatementWriter):
         gap_scope = self.scope.bind(ROW=row)
         for index in self.changed_indexes():
             is_new = self.value_changes(index.column, has_old_row=old is not None)
-            code += gap_scope.statements(
-                innodb_templates.wait_for_gap, COLUMN=index.column, IS_NEW=is_new, WAIT=self.wait_for_holder()
-            )
+            wait = self.wait_for_gap(index, f"new_.{index.column}", row)
+            code += gap_scope.statements(innodb_templates.wait_for_gap, COLUMN=index.column, IS_NEW=is_new, WAIT=wait)
         return code
 
     def check_parent(self, column: str, parent: str, *, has_old_row: bool) -> list[ast.stmt]:
@@ -239,7 +240,9 @@ class InnodbWriter(StatementWriter):
         """Emit a failure if a child row references the deleted row."""
         code: list[ast.stmt] = []
         for child, column in self.splitter.references.children(self.table.name):
-            code += self.fill(innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child))
+            code += self.fill(
+                innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child)
+            )
         return code
 
 

@@ -139,4 +139,4 @@ class LockingWriter(BaseStatementWriter):
     def check_orphans(self) -> list[ast.stmt]:
         """Emit the queuing of the check that no child references the deleted row."""
         name = self.table.name
-        return self.emit(f"self._{name}_enqueue_id(W, r_)") if self.splitter.references.is_referenced(name) else []
+        return self.emit(f"self._{name}_enqueue_id(W, r_)") if any(self.splitter.references.children(name)) else []
