@@ -12,7 +12,7 @@ from typing import Any
 
 from quorate.language.database.declarations import Database, DatabaseTable, MySQL, RowReference
 from quorate.language.declarations import Declaration, Option
-from quorate.language.transform.templates import Block, template
+from quorate.language.transform.templates import template
 
 
 class ForeignKeys:

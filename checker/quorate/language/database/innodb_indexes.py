@@ -22,6 +22,8 @@ class TableIndex:
     column: str
     type: Declaration
     is_unique: bool
+    is_nullable: bool = False
+    """True if the index may hold NULLs. They precede all values, in id order, and are never duplicates."""
 
     @property
     def has_key_locks(self) -> bool:
@@ -44,7 +46,7 @@ def table_indexes(table: DatabaseTable) -> list[TableIndex]:
     for column, kind in table.columns.items():
         values = _enumerable_type(kind)
         if values is not None and (column in unique or as_foreign_key(kind) is not None):
-            indexes.append(TableIndex(column, values, is_unique=column in unique))
+            indexes.append(TableIndex(column, values, is_unique=column in unique, is_nullable=isinstance(kind, Option)))
     return sorted(indexes, key=lambda index: not index.is_unique)
 
 

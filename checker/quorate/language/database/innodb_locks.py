@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from quorate.language.database.innodb_indexes import TableIndex
-from quorate.language.transform.templates import TemplateScope, template
+from quorate.language.transform.templates import Block, TemplateScope, template
 
 
 def lock_methods(table: TemplateScope, indexes: Iterable[TableIndex]) -> Iterator[ast.FunctionDef]:
@@ -17,6 +17,7 @@ def lock_methods(table: TemplateScope, indexes: Iterable[TableIndex]) -> Iterato
     yield table.function(define_is_written)
     for index in indexes:
         scope = table.bind(COLUMN=index.column)
+        scope = scope.bind(NULLS=scope.statements(lock_after_nulls) if index.is_nullable else [])
         if index.is_unique:
             yield scope.function(define_has_id if index.column == "id" else define_has_value)
             yield scope.function(define_lock_gap)
@@ -24,6 +25,8 @@ def lock_methods(table: TemplateScope, indexes: Iterable[TableIndex]) -> Iterato
             yield scope.function(define_has_entry)
             yield scope.function(define_lock_gap_nonunique)
         in_gap = scope.expression(in_unique_gap if index.is_unique else in_nonunique_gap)
+        if index.is_nullable:
+            in_gap = scope.expression(in_nullable_gap, IN_GAP=in_gap)
         yield scope.function(define_gap_holder, IN_GAP=in_gap)
         if index.has_key_locks:
             yield scope.function(define_key_holder)
@@ -34,6 +37,8 @@ def emit_lock_release(table: TemplateScope, indexes: Iterable[TableIndex]) -> li
     code = table.statements(release_shared_locks)
     for index in indexes:
         code += table.statements(release_gaps if index.is_unique else release_gaps_nonunique, COLUMN=index.column)
+        if index.is_nullable:
+            code += table.statements(release_null_gaps, COLUMN=index.column)
         if index.has_key_locks:
             code += table.statements(release_keys, COLUMN=index.column)
     return code
@@ -105,7 +110,7 @@ def define_has_entry(Any: Any) -> None:
 
 
 @template
-def define_lock_gap(Any: Any) -> None:
+def define_lock_gap(Any: Any, NULLS: Block) -> None:
     """Lock the index gap that contains a value, or only the gap below it."""
 
     def _TABLE_lock_gap_COLUMN(self: Any, w: Any, value: Any, only_below: Any) -> None:
@@ -117,6 +122,7 @@ def define_lock_gap(Any: Any) -> None:
             if not is_behind and self._TABLE_has_COLUMN(s):
                 last = s
         is_open = last is None
+        NULLS()
         for s in self._TABLE_any_COLUMN:
             if is_open:
                 if (s != value or only_below) and self._TABLE_has_COLUMN(s):
@@ -127,7 +133,7 @@ def define_lock_gap(Any: Any) -> None:
 
 
 @template
-def define_lock_gap_nonunique(Any: Any) -> None:
+def define_lock_gap_nonunique(Any: Any, NULLS: Block) -> None:
     """Lock a gap of a non-unique index, ordered by (value, id). The gap spans all entries with the value."""
 
     def _TABLE_lock_gap_COLUMN(self: Any, w: Any, value: Any, only_below: Any) -> None:
@@ -142,6 +148,7 @@ def define_lock_gap_nonunique(Any: Any) -> None:
                     last = s
                     last_row = r
         is_open = last is None
+        NULLS()
         is_over = False
         is_behind = False
         for s in self._TABLE_any_COLUMN:
@@ -155,6 +162,25 @@ def define_lock_gap_nonunique(Any: Any) -> None:
                     is_open = True
             if s == value:
                 is_behind = True
+
+
+@template
+def lock_after_nulls(self: Any, w: Any, last: Any) -> None:
+    """Extend a gap that precedes all values down to the last NULL entry."""
+    if last is None:
+        for n in self.TABLE_id:
+            is_after = True
+            for m in self.TABLE_id:
+                if m == n:
+                    is_after = True
+                if (self.TABLE[m] is not None and self.TABLE[m].COLUMN is None) or (
+                    self._TABLE_is_written(m)
+                    and self._TABLE_new[m].row is not None
+                    and self._TABLE_new[m].row.COLUMN is None
+                ):
+                    is_after = False
+            if is_after:
+                self._TABLE_nullgap_COLUMN[w].add(n)
 
 
 @template
@@ -179,6 +205,12 @@ def in_unique_gap(self: Any, value: Any, other: Any) -> Any:
 def in_nonunique_gap(self: Any, r: Any, other: Any, value: Any) -> Any:
     """Test whether the entry (value, id) lies in a gap that the client `other` has locked."""
     return r in self._TABLE_gap_COLUMN[other][value]
+
+
+@template
+def in_nullable_gap(self: Any, r: Any, other: Any, value: Any, IN_GAP: Any) -> Any:
+    """Extend the test IN_GAP to the entry (NULL, id)."""
+    return r in self._TABLE_nullgap_COLUMN[other] if value is None else IN_GAP
 
 
 @template
@@ -218,6 +250,12 @@ def release_keys(self: Any, w: Any) -> None:
 def release_gaps(self: Any, w: Any) -> None:
     """Release a client's gap locks in a unique index."""
     self._TABLE_gap_COLUMN[w] = set()
+
+
+@template
+def release_null_gaps(self: Any, w: Any) -> None:
+    """Release a client's gap locks among the NULL entries of an index."""
+    self._TABLE_nullgap_COLUMN[w] = set()
 
 
 @template

@@ -68,6 +68,9 @@ class DatabaseVariables:
                 self.declare(f"_{name}_any_{index.column}", index.type)
                 gap: Declaration = Set(index.type) if index.is_unique else Map(index.type, Set(table.id))
                 self.declare_server_var(f"_{name}_gap_{index.column}", Map(self.client, gap, init=set()))
+                if index.is_nullable:
+                    nulls = Map(self.client, Set(table.id), init=set())
+                    self.declare_server_var(f"_{name}_nullgap_{index.column}", nulls)
                 if index.has_key_locks:
                     keys = Map(self.client, Set(index.type), init=set())
                     self.declare_server_var(f"_{name}_keys_{index.column}", keys)

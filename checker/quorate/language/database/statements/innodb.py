@@ -6,12 +6,12 @@ import ast
 import copy
 from collections.abc import Iterable
 
+from quorate.language.database.conditions import is_null
 from quorate.language.database.innodb_indexes import IndexLookup, TableIndex, find_index_lookup, table_indexes
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements import innodb_templates, templates
 from quorate.language.database.statements.writer import StatementWriter
-from quorate.language.transform.templates import Template
 
 
 class InnodbWriter(StatementWriter):
@@ -39,9 +39,10 @@ class InnodbWriter(StatementWriter):
     def wait_for_gap(self, index: TableIndex, value: str, row: str = "r_") -> list[ast.stmt]:
         """Emit a wait for all the clients that have locked the gap into which the current row's `value` falls."""
         gaps = f"self._{self.table.name}_gap_{index.column}[u_]"
-        return self.wait_for_holder(
-            row, others=f"{value} in {gaps}" if index.is_unique else f"{row} in {gaps}[{value}]"
-        )
+        others = f"{value} in {gaps}" if index.is_unique else f"{row} in {gaps}[{value}]"
+        if index.is_nullable:
+            others = f"({row} in self._{self.table.name}_nullgap_{index.column}[u_] if {value} is None else {others})"
+        return self.wait_for_holder(row, others=others)
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""
@@ -99,7 +100,13 @@ class InnodbWriter(StatementWriter):
         if self.lookup is None or not self.lookup.index.has_key_locks:
             return self.fill(innodb_templates.find_holder, WRITES=writes)
         column, [value] = self.lookup.index.column, self.lookup.comparison.comparators
-        return self.fill(innodb_templates.find_key_holder, COLUMN=column, VALUE=value, WRITES=writes)
+        by_key = self.fill(innodb_templates.find_key_holder, COLUMN=column, VALUE=value, WRITES=writes)
+        if not self.lookup.index.is_nullable:
+            return by_key
+        by_row = self.fill(innodb_templates.find_holder, WRITES=writes)
+        if is_null(value):
+            return by_row
+        return self.fill(innodb_templates.find_nullable_key_holder, VALUE=value, ROW_HOLDER=by_row, KEY_HOLDER=by_key)
 
     def with_gap_locks(self, scan: list[ast.stmt], lookup: IndexLookup) -> list[ast.stmt]:
         """Add the gap locks of an index search to its scan."""
@@ -107,6 +114,8 @@ class InnodbWriter(StatementWriter):
         value = ast.copy_location(ast.Name("s_", ast.Load()), test)
         is_meant = ast.copy_location(ast.Compare(value, test.ops, test.comparators), test)
         scope = self.scope.bind(COLUMN=lookup.index.column, IS_MEANT=is_meant)
+        if lookup.index.is_nullable:
+            scan = scope.statements(innodb_templates.lock_null_gaps, VALUE=test.comparators[0]) + scan
         if lookup.index.is_unique:
             return scan + scope.statements(innodb_templates.lock_gap_if_absent)
         return scope.statements(innodb_templates.lock_matching_gaps) + scan
@@ -179,19 +188,13 @@ class InnodbWriter(StatementWriter):
     def wait_for_keys(self) -> list[ast.stmt]:
         """Emit waits for locks on the unique keys that the statement removes from the current row."""
         indexes = [index for index in self.changed_indexes() if index.has_key_locks]
-        return self.per_index(innodb_templates.wait_for_key, indexes, has_old_row=self.query.op != "delete")
-
-    def per_index(self, wait: Template, indexes: list[TableIndex], *, has_old_row: bool) -> list[ast.stmt]:
         code: list[ast.stmt] = []
         for index in indexes:
-            is_new = self.value_changes(index.column, has_old_row=has_old_row)
-            if wait is innodb_templates.wait_for_gap:
-                block = self.wait_for_gap(index, f"new_.{index.column}")
-            else:
-                block = self.wait_for_holder(
-                    others=f"row_.{index.column} in self._{self.table.name}_keys_{index.column}[u_]"
-                )
-            code += self.fill(wait, COLUMN=index.column, IS_NEW=is_new, WAIT=block)
+            is_new = self.value_changes(index.column, has_old_row=self.query.op != "delete")
+            block = self.wait_for_holder(
+                others=f"row_.{index.column} in self._{self.table.name}_keys_{index.column}[u_]"
+            )
+            code += self.fill(innodb_templates.wait_for_key, COLUMN=index.column, IS_NEW=is_new, WAIT=block)
         return code
 
     def check_unique(
@@ -227,8 +230,15 @@ class InnodbWriter(StatementWriter):
         return code
 
     def check_parent(self, column: str, parent: str, *, has_old_row: bool) -> list[ast.stmt]:
+        """Emit the check of one foreign key. INSERT IGNORE skips a row without a parent instead of failing."""
+        on_missing = self.failures["foreign"]
+        if self.query.on_conflict == "nothing":
+            on_missing = (
+                self.fill(innodb_templates.undo_insert) + self.emit('title_(self, "→ no parent row")') + self.done
+            )
         return self.fill(
             innodb_templates.lock_parent,
+            FOREIGN=on_missing,
             PARENT=parent,
             COLUMN=column,
             IS_NEW=self.value_changes(column, has_old_row=has_old_row),

@@ -79,6 +79,26 @@ def lock_matching_gaps(self: Any, W: Any, IS_MEANT: Any) -> None:
 
 
 @template
+def lock_null_gaps(self: Any, W: Any, VALUE: Any) -> None:
+    """Lock the gaps around all NULL entries for IS NULL, even in a unique index."""
+    if VALUE == None:  # noqa: E711 - VALUE may be a literal
+        for s_ in self.TABLE_id:
+            self._TABLE_nullgap_COLUMN[W].add(s_)
+        for s_ in self._TABLE_any_COLUMN:
+            self._TABLE_lock_gap_COLUMN(W, s_, True)
+            break
+
+
+@template
+def find_nullable_key_holder(VALUE: Any, ROW_HOLDER: Block, KEY_HOLDER: Block) -> None:
+    """Search a nullable unique index, in which NULL is not a key."""
+    if VALUE == None:  # noqa: E711 - VALUE may be a literal
+        ROW_HOLDER()
+    else:
+        KEY_HOLDER()
+
+
+@template
 def find_holder(self: Any, W: Any, r_: Any, WRITES: Any) -> None:
     """Find the client that blocks a lock on the row."""
     holder_ = self._TABLE_in_the_way(W, r_, WRITES)
