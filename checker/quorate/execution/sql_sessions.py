@@ -82,7 +82,13 @@ def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) ->
 
 def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterator[str]:
     """Yield a sentence for each choice of the server on which the execution depends."""
-    if any(re.search(r"\bpossible\b", step.title) for step in steps if transaction_of(model, step.action)):
+    titles = [step.title for step in steps if transaction_of(model, step.action)]
+    if any("(possible row order)" in title for title in titles):
+        yield (
+            "This execution depends on the order in which an UPDATE or DELETE visits its rows. That order depends on "
+            "the query plan and on earlier updates, so the server may choose another."
+        )
+    if any(re.search(r"\bpossible\b(?! row order)", title) for title in titles):
         yield (
             "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
             "query plans and on which rows share a page, so the script rolls back in place of the failing statement."

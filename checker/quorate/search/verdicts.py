@@ -210,12 +210,12 @@ class CheckResultBuilder:
         frozen = {variables[index] for index in write_set(tuple(action.body for action in self._disabled_actions))}
         # The search has measured which actions fire and which variables change, so skip the static guesses.
         yield from self._lint_warnings(("Q901", "Q903", "Q904", "Q908"))
-        possible_aborts = getattr(self.model, "_possible_aborts", ())
+        plan_dependent = getattr(self.model, "_plan_dependent_steps", ())
         idle_steps = no_op_warnings(self.model, self.kernel.system)
         for action in self._action_coverage:
             if action.generated and action.name in idle_steps:
                 yield idle_steps[action.name]
-            if not action.generated and not action.is_off and action.name not in possible_aborts:
+            if not action.generated and not action.is_off and action.name not in plan_dependent:
                 yield UncoveredAction(action.label, is_cut=self._is_action_pruned(action.name))
         yield from (ConstantVariable(name) for name in self._unchanged_variables if name not in frozen)
         for point in self._condition_coverage:

@@ -100,8 +100,11 @@ class ModelRunner:
                 waiting = [other for other, place in places.items() if place.endswith("_waits")]
                 moves = [self._successors(current, other) for other in recording or waiting]
                 # A blocked client whose only steps are serialization failures may also stay blocked.
-                failures = _serialization_failures(current)
-                if all(_serialization_failures(after) > failures for move in moves for after in move):
+                # So may a deadlock victim if a lock has several holders, because a server waits for one at a time.
+                has_several = "_also_waits" in self.model.variables and any(current[0]["_also_waits"].values())
+                optional = ("serialize", "deadlock") if has_several else ("serialize",)
+                failures = _count_errors(current, optional)
+                if all(_count_errors(after, optional) > failures for move in moves for after in move):
                     settled[current] = self._outcome(current, waiting)
                 fresh = {after for move in moves for after in move} - visited
                 visited |= fresh
@@ -122,8 +125,8 @@ class ModelRunner:
         return Outcome(tuple(blocked), errors, tuple(tuple(state["results"][c]) for c in self.clients), *tables)
 
 
-def _serialization_failures(configuration: Configuration) -> int:
-    return sum(errors.count("serialize") for errors in configuration[1])
+def _count_errors(configuration: Configuration, kinds: Collection[str]) -> int:
+    return sum(error in kinds for errors in configuration[1] for error in errors)
 
 
 class ModelFaultError(Exception):

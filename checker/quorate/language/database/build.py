@@ -22,6 +22,7 @@ from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import queue_variables
 from quorate.language.database.shared_locks import LockUsage
 from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.statements.row_locks import NEXT_ROW
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
 from quorate.language.database.transactions import DatabaseTraits, helper_methods
@@ -168,7 +169,7 @@ class _DatabaseBuilder:
         declare(self.model, "_step_labels", _step_labels(steps))
         inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
         declare(self.model, "_inlined", InlinedAttributes(inlined))
-        declare(self.model, "_possible_aborts", {step.name for _, step in steps if step.is_possible_abort})
+        declare(self.model, "_plan_dependent_steps", {step.name for _, step in steps if step.is_plan_dependent})
         declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
 
     def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:
@@ -195,7 +196,7 @@ class _DatabaseBuilder:
         arguments = {name: types[name] for name in (splitter.client, *step.arguments)} | {**step.choices}
         parameters, names = ", ".join([splitter.self_name, *arguments]), splitter.parser.constants
         body = _compile_method(step.name, parameters, step.body, step.node, names, splitter.method.body)
-        fair = None if step.is_possible_abort else splitter.method.fair
+        fair = None if step.is_plan_dependent else splitter.method.fair
         decorator = action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)
         declare(self.model, step.name, decorator(body))
 
@@ -222,7 +223,8 @@ def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> di
         kind = re.match(r"begin|commit\d*_lost|commit|", step.name.removeprefix(f"{splitter.name}_"))
         assert kind is not None
         prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
-        prefix = f"possible abort at {prefix}" if step.is_possible_abort else prefix
+        if step.is_plan_dependent:
+            prefix = f"possible {'row order' if NEXT_ROW in step.choices else 'abort'} at {prefix}"
         label = f"{prefix}line {step.node.lineno} in {splitter.name}"
         counts[label] += 1
         labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"

@@ -35,4 +35,5 @@ class TransactionStep:
     node: Any
     choices: Mapping[str, Declaration] = field(default_factory=dict)
     """Further parameters, which stand for choices of the server."""
-    is_possible_abort: bool = False
+    is_plan_dependent: bool = False
+    """True for an abort or a row order that only some query plans cause. Such a step is never fair."""

@@ -218,7 +218,7 @@ class QueryParser:
                 return replace(query, where=self._extend_where(query, kwargs, call, is_negated=name == "exclude"))
             case "get":
                 where = self._extend_where(query, kwargs, call)
-                return replace(query, op=name, where=where, matches_many=not self._fixes_key(table, where))
+                return replace(query, op=name, where=where, matches_many=not self.fixes_key(table, where))
             case "select_for_update" | "select_for_share":
                 return self._parse_lock(query, name, call)
             case "update":
@@ -385,7 +385,7 @@ class QueryParser:
         is_nullable = functools.partial(self._is_nullable, table)
         return conditions.compare(operand, LOOKUPS[operator], value, is_nullable, is_negated=is_negated)
 
-    def _fixes_key(self, table: DatabaseTable, where: ast.expr | None) -> bool:
+    def fixes_key(self, table: DatabaseTable, where: ast.expr | None) -> bool:
         """Return True if at most one row can satisfy a condition, because it fixes the id or a unique key."""
         fixed, pending = set[str](), [where]
         while pending:

@@ -102,7 +102,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
         steps += [step for point in pending for step in _steps_at(splitter, point)]
     if writer is not None:
         has_predecessor = writer.point.label in splitter.successor_labels
-        steps.insert(0, writer.build_step(prologue, has_predecessor=has_predecessor))
+        steps[:0] = writer.build_steps(prologue, has_predecessor=has_predecessor)
         if has_predecessor or writer.can_wait:
             steps[1:1] = _possible_aborts(splitter, writer.point)
     return steps
@@ -146,7 +146,7 @@ def _save_arguments(splitter: TransactionSplitter) -> list[ast.stmt]:
 
 def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
     """Return the step at a program point, plus its variants: a possible abort and a lost COMMIT."""
-    steps = [_normal_step(splitter, point), *_possible_aborts(splitter, point)]
+    steps = [*_normal_steps(splitter, point), *_possible_aborts(splitter, point)]
     if point.op == "commit" and splitter.loses_commits:
         body = splitter.emit(_pc_guard(point), point.node)
         if _defers_checks(splitter):
@@ -180,7 +180,7 @@ def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list
     body = _scope(splitter, point).statements(serializable_templates.require_may_abort, LABEL=point.label)
     body += splitter.emit(f'title_(self, "{verb} (possible abort)")', point.node)
     body += notes + splitter.emit_failure(point.block, "serialize", point.node)
-    return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_possible_abort=True)]
+    return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_plan_dependent=True)]
 
 
 def _scope(splitter: TransactionSplitter, point: ProgramPoint) -> TemplateScope:
@@ -216,12 +216,12 @@ def _checked_commit(splitter: TransactionSplitter, point: ProgramPoint) -> list[
     return scope.statements(checked_commit, CHECKS=checks, DONE=done)
 
 
-def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> TransactionStep:
+def _normal_steps(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
     if isinstance(point.op, TableQuery):
-        return _make_writer(splitter, point).build_step(None, has_predecessor=True)
+        return _make_writer(splitter, point).build_steps(None, has_predecessor=True)
     guard = splitter.emit(_pc_guard(point), point.node)
     if point.op == "commit" and _defers_checks(splitter):
-        return TransactionStep(point.label, (), _checked_commit(splitter, point), point.node)
+        return [TransactionStep(point.label, (), _checked_commit(splitter, point), point.node)]
     if point.op == "commit":
         assert point.block.outer is not None
         scope = _scope(splitter, point)
@@ -230,7 +230,9 @@ def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> Transact
             failure = splitter.emit_failure(point.block, "serialize", point.node)
             body = scope.statements(serializable_templates.commit_or_abort, SERIALIZE=failure, DONE=body)
         guard += splitter.emit('title_(self, "COMMIT")', point.node)
-        return TransactionStep(point.label, (), [*guard, *body], point.node)
+        return [TransactionStep(point.label, (), [*guard, *body], point.node)]
     if point.op == "turn":
         guard += splitter.emit('title_(self, "next turn")', point.node)
-    return TransactionStep(point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node)
+    return [
+        TransactionStep(point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node)
+    ]

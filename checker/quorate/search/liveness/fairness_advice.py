@@ -67,7 +67,7 @@ def _method_fairness_options(
                 for step in process.steps
             }
         for step, (name, client) in transactions.items():
-            if step in getattr(model, "_possible_aborts", ()):
+            if step in getattr(model, "_plan_dependent_steps", ()):
                 continue
             methods.setdefault(name, {}).setdefault(fair, {})[step] = FairnessConstraint(fair, (client,))
     return methods

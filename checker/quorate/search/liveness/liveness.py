@@ -198,7 +198,7 @@ class LivenessChecker:
         graph, oracle = self.graph, self._fairness_oracle(query)
         # Never suggest fairness for injected faults, only for recovery from them.
         faults = {name for name, kind in type(self.model).fault_actions.items() if kind not in ("restart", "heal")}
-        faults.update(getattr(self.model, "_possible_aborts", ()))
+        faults.update(getattr(self.model, "_plan_dependent_steps", ()))
         candidates = tuple(
             action.name for action in self.model.actions if action.kind != "init" and action.name not in faults
         )

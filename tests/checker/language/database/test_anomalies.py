@@ -181,7 +181,7 @@ def test_mariadb_repeatable_read_prevents_lost_updates():
 def test_counterexample_shows_sql_statements_and_their_results():
     trace = check(Stock, z3_time=0).trace
     steps = [(step.node, step.title) for step in trace.steps[1:]]
-    assert [title for node, title in steps if title.startswith("SELECT")] == ["SELECT → stock=1"] * 2
+    assert [title for node, title in steps if title.startswith("SELECT")] == ["SELECT items → id=i1 stock=1"] * 2
     assert {node for node, _ in steps} == {"c1", "c2"}
     # The database's internal bookkeeping variables are hidden.
     assert trace.shown(1).keys() == {"sold", "items"}

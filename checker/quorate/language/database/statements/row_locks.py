@@ -1,7 +1,8 @@
 """Code generation for statements that lock rows: UPDATE, DELETE and locking SELECTs.
 
 A statement first records the matching rows, then locks them one by one. At a row that another client has locked, it
-waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` does in PostgreSQL.
+waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` does in PostgreSQL. An UPDATE or
+DELETE may also visit its rows in any other order, because the order depends on the query plan and on earlier updates.
 """
 
 from __future__ import annotations
@@ -12,6 +13,9 @@ from quorate.language.database import foreign_keys, shared_locks
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.base import BaseStatementWriter
+
+NEXT_ROW = "next_row_"
+"""The parameter of a step that visits a row out of id order."""
 
 
 class LockingWriter(BaseStatementWriter):
@@ -46,6 +50,30 @@ class LockingWriter(BaseStatementWriter):
         """Emit the loop that locks and processes the rows that matched when the statement began."""
         if self.query.session == "unlock":
             return self.emit("found_ = False") + self.fill(shared_locks.session_unlock, EFFECT=self.row_effect())
+        loop = self.lock_rows(f"r_ in self._{self.table.name}_todo[W]")
+        return self.emit("found_ = False") + loop
+
+    def has_unordered_rows(self) -> bool:
+        """Return True for a PostgreSQL statement that may lock several rows and has no ORDER BY."""
+        isolation = self.splitter.isolation
+        if isolation.locks_scans or isolation.has_one_writer or self.query.op not in ("update", "delete"):
+            return False
+        return self.table.room != 1 and not self.splitter.parser.fixes_key(self.table, self.query.where)
+
+    def emit_out_of_order(self) -> list[ast.stmt]:
+        """Emit a visit of the row `NEXT_ROW` alone. The order matters only if some row may block or fail."""
+        name, values = self.table.name, self.query.values
+        checked = {column for key in self.table.unique for column in key}
+        checked |= {column for column, _ in self.splitter.references.parents(name)}
+        is_held = f"self._{name}_lock[s_] == v_ and v_ != W"
+        if shared := self.shared_conflict("s_", "v_", bool(self.lock_strength()[1])):
+            is_held = f"({is_held}) or ({shared})"
+        is_contended = f"any({is_held} for s_ in self._{name}_todo[W] for v_ in self._Client)"
+        matters = self.expr("True" if checked & {*values} else is_contended)
+        return self.fill(templates.visit_out_of_order, ORDER_MATTERS=matters, VISIT=self.lock_rows(f"r_ == {NEXT_ROW}"))
+
+    def lock_rows(self, is_due: str) -> list[ast.stmt]:
+        """Emit the loop that locks and processes each row `r_` that satisfies the condition `is_due`."""
         prepare, strong = self.lock_strength()
         on_free = self.fill(templates.lock_row, LOCK=self.acquire_row(strong), EFFECT=self.row_effect())
         if conflicts := self.shared_conflict("r_", "v_", strong):
@@ -55,13 +83,13 @@ class LockingWriter(BaseStatementWriter):
             )
         others = self.shared_conflict("r_", "u_", strong) if strong else ""
         wait = self.wait_for(f"self._{self.table.name}_lock[r_]", "r_", others=others)
-        loop = self.fill(
+        return self.fill(
             templates.lock_loop,
+            IS_DUE=self.expr(is_due),
             PREPARE=self.or_pass(self.check_unchanged("r_")) + prepare,
             ON_LOCKED=self.on_locked(wait),
             ON_FREE=on_free,
         )
-        return self.emit("found_ = False") + loop
 
     def acquire_row(self, strong: bool | str | None) -> list[ast.stmt]:
         """Emit the acquisition of the statement's lock on the current row."""

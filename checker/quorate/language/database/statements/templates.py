@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.language.database.step_globals import within_
+from quorate.language.database.step_globals import require_, title_, within_
 from quorate.language.transform.templates import Block, template
 
 # -- steps and waits
@@ -52,15 +52,26 @@ def scan_matches(self: Any, W: Any, WHERE: Any, EFFECT: Block) -> None:
 
 
 @template
-def lock_loop(self: Any, W: Any, PREPARE: Block, ON_LOCKED: Block, ON_FREE: Block) -> None:
+def lock_loop(self: Any, IS_DUE: Any, W: Any, PREPARE: Block, ON_LOCKED: Block, ON_FREE: Block) -> None:
     """Visit the rows on the work list in id order."""
     for r_ in self.TABLE_id:
-        if r_ in self._TABLE_todo[W]:
+        if IS_DUE:
             PREPARE()
             if self._TABLE_lock[r_] is not None and self._TABLE_lock[r_] != W:
                 ON_LOCKED()
             else:
                 ON_FREE()
+
+
+@template
+def visit_out_of_order(self: Any, W: Any, next_row_: Any, ORDER_MATTERS: Any, VISIT: Block) -> None:
+    """Visit only the row `next_row_` of the work list. The statement resumes later with the other rows."""
+    require_(len(self._TABLE_todo[W]) > 1 and next_row_ in self._TABLE_todo[W])
+    require_(ORDER_MATTERS)
+    title_(self, "(possible row order)")
+    VISIT()
+    self._doing[W] = self._Place.LABEL_waits
+    return
 
 
 @template

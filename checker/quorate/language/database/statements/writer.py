@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import ast
+import copy
 
 from quorate.language.database.dialects import serializable, sqlite
 from quorate.language.database.program_points import IDLE, TransactionStep
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.inserts import InsertWriter
+from quorate.language.database.statements.row_locks import NEXT_ROW
 
 
 class StatementWriter(InsertWriter):
     """The generator of one SQL statement's step, for PostgreSQL and SQLite."""
 
-    def build_step(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> TransactionStep:
-        """Return the step that starts the statement or resumes it after a lock wait. A first step has a `prologue`."""
+    def build_steps(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> list[TransactionStep]:
+        """Return the step that starts the statement or resumes it after a lock wait. A first step has a `prologue`.
+
+        If the order of its rows is unspecified, a second step visits any one of them next.
+        """
         label, splitter = self.point.label, self.splitter
         setup = [*self.captures, *self.emit_setup()]
         body, pc_tests = self.body(), list[str]()
@@ -40,7 +45,13 @@ class StatementWriter(InsertWriter):
         title = self.emit(f'title_(self, "{self.heading()}")')
         statements = [*self.emit(*guards), *title, *setup, *body, *self.done]
         choices = {serializable.WITNESS: self.table.id} if self.tracking and self.tracking.needs_witness else {}
-        return TransactionStep(label, arguments, statements, self.node, choices)
+        steps = [TransactionStep(label, arguments, statements, self.node, choices)]
+        if self.has_unordered_rows():
+            guard = self.emit(*guards, "require_(self._waits[W] is None)")
+            statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
+            name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
+            steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
+        return steps
 
     def emit_setup(self) -> list[ast.stmt]:
         """Emit the code that runs once when the statement starts, and not again after a lock wait."""
