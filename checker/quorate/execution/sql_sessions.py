@@ -59,7 +59,7 @@ class SqlSessions:
 def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) -> SqlSessions:
     """Translate an execution into SQL sessions. Raises UsageError if the model has no database."""
     schema = DeclaredDatabase(type(model))
-    db, references = schema.db, ForeignKeys(schema.tables)
+    db, references = schema.db, ForeignKeys(schema.tables, schema.db)
     tables = _tables_in_dependency_order(schema, references)
     if not tables:
         raise UsageError(f"{type(model).__name__} has no database", hint="use SQL output only for a model with tables")

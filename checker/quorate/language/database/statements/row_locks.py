@@ -58,7 +58,7 @@ class LockingWriter(BaseStatementWriter):
         isolation = self.splitter.isolation
         if isolation.locks_scans or isolation.has_one_writer or self.query.op not in ("update", "delete"):
             return False
-        return self.table.room != 1 and not self.splitter.parser.fixes_key(self.table, self.query.where)
+        return self.table.has_row_number(2) and not self.splitter.parser.fixes_key(self.table, self.query.where)
 
     def emit_out_of_order(self) -> list[ast.stmt]:
         """Emit a visit of the row `NEXT_ROW` alone. The order matters only if some row may block or fail."""
