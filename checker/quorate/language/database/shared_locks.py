@@ -163,6 +163,17 @@ def end_waits(self: Any, w: Any) -> None:
 
 
 @template
+def pass_on_waits(self: Any, w: Any) -> None:
+    """Let the clients that wait for an ending transaction and for other holders go on waiting for those."""
+    for v in self._Client:
+        self._also_waits[v].discard(w)
+        for u in self._Client:
+            if self._waits[v] == w and u in self._also_waits[v]:
+                self._waits[v] = u
+                self._also_waits[v].discard(u)
+
+
+@template
 def define_is_deadlocked(Any: Any) -> None:
     """Define the test of whether a client is on a cycle of waits.
 

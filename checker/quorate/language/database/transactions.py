@@ -159,6 +159,8 @@ class _HelperWriter:
                 code += table.statements(shared_locks.release_readers)
             if traits.locks_scans:
                 code += innodb_locks.emit_lock_release(table, table_indexes(self.tables[name]))
+        if traits.waits_for_several and traits.locks_scans:
+            code += self.scope.statements(shared_locks.pass_on_waits)
         code += self.end_waits()
         if traits.has_snapshots:
             code += self.scope.statements(templates.drop_snapshot)

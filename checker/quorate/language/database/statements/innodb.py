@@ -46,7 +46,10 @@ class InnodbWriter(StatementWriter):
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""
-        wait = self.wait_for_holder(row, others=f"u_ in self._{self.table.name}_share[{row}]" if writes else "")
+        sharers, request = f"self._{self.table.name}_share[{row}]", f"self._{self.table.name}_asks[u_]"
+        # An upgrade also waits for every queued request.
+        others = f"u_ in {sharers} or (W in {sharers} and {request} is not None and {request}.row == {row})"
+        wait = self.wait_for_holder(row, others=others if writes else "")
         return self.fill(innodb_templates.wait_for_row, ROW=row, WRITES=writes, WAIT=wait)
 
     def take_lock(self, *, writes: bool) -> list[ast.stmt]:
