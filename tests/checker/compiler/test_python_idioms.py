@@ -198,7 +198,7 @@ def test_invalid_property_definition_gets_a_hint(errors, text):
 
 
 def test_async_action_is_refused_at_its_decorator(errors):
-    check_one(errors(model().replace("def step", "async def step")), "Q101", "action", "plain def")
+    check_one(errors(model().replace("def step", "async def step")), "Q101", "action", "write def")
 
 
 @pytest.mark.parametrize("last", ["self.n <= 3", "assert self.n <= 3"])
@@ -280,7 +280,7 @@ REFUSED = {
     "now = datetime.datetime.now()": ("Q211", "datetime.datetime.now()", "timeout as an action"),
     "x = uuid.uuid4()": ("Q211", "uuid.uuid4()", "Node(3)"),
     "asyncio.sleep(1)": ("Q211", "asyncio.sleep(1)", "action for each step"),
-    "x = self.fetch()": ("Q211", "self.fetch()", "plain def"),
+    "x = self.fetch()": ("Q211", "self.fetch()", "write def"),
     "print(f'{w} takes it')": ("Q211", "print(f'{w} takes it')", "remove it"),
     "logging.info('%s', w)": ("Q211", "logging.info('%s', w)", "remove it"),
     "log.info('%s', w)": ("Q211", "log.info('%s', w)", "remove it"),
