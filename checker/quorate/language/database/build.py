@@ -10,9 +10,9 @@ from typing import Any
 
 from quorate.data.errors import DeclarationError, Diagnostic
 from quorate.language.actions import action
+from quorate.language.database import serializable
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
-from quorate.language.database.dialects import serializable
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.helper_inlining import InlinedAttributes, overrides_inlined
 from quorate.language.database.non_transactional_access import check_helper_calls, check_table_access

@@ -88,7 +88,7 @@ def _assigned_names(tree: ast.AST) -> set[str]:
     return {node.id for node in ast.walk(tree) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
 
 
-class HelperInliner:
+class QueryHelperInliner:
     """The inliner for one transaction `method`, whose syntax tree is `tree`."""
 
     def __init__(self, parser: QueryParser, scope: MethodScope, method: FunctionType, tree: ast.FunctionDef) -> None:
@@ -295,7 +295,7 @@ def _always_leaves(block: list[ast.stmt]) -> bool:
 
 
 class _ExpressionExpander(ast.NodeTransformer):
-    def __init__(self, inliner: HelperInliner) -> None:
+    def __init__(self, inliner: QueryHelperInliner) -> None:
         self.inliner = inliner
 
     def visit_Call(self, node: ast.Call) -> ast.AST:

@@ -11,7 +11,7 @@ from quorate.data.errors import LoadError
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
-from quorate.language.database.helper_inlining import HelperInliner, bound_names
+from quorate.language.database.helper_inlining import QueryHelperInliner, bound_names
 from quorate.language.database.local_type_inference import LocalTypeInferrer
 from quorate.language.database.method_scope import MethodScope
 from quorate.language.database.normalize import QueryNormalizer
@@ -66,7 +66,7 @@ class TransactionMethod:
         self.captured: dict[str, str] = {}
         """The local that holds each state expression in a statement's arguments while the statement waits."""
         self.inferrer = LocalTypeInferrer(self.parser, self.scope, method.arguments)
-        self.normalizer = QueryNormalizer(self.parser, HelperInliner(self.parser, self.scope, body, self.tree))
+        self.normalizer = QueryNormalizer(self.parser, QueryHelperInliner(self.parser, self.scope, body, self.tree))
         has_docstring = ast.get_docstring(self.tree) is not None
         self.body = self.normalizer.normalize(self.tree.body[has_docstring:])
 

@@ -7,7 +7,7 @@ import copy
 from collections.abc import Iterator
 from typing import Any
 
-from quorate.language.database.helper_inlining import HelperInliner
+from quorate.language.database.helper_inlining import QueryHelperInliner
 from quorate.language.database.query_parser import ID_COLUMNS, LiveLocal, QueryParser, TableQuery
 from quorate.language.declarations import Int
 from quorate.language.transform.errors import TransformError
@@ -52,7 +52,7 @@ for r_ in IDS:
 class QueryNormalizer:
     """A pass that hoists queries out of expressions and records the locals that receive their results."""
 
-    def __init__(self, parser: QueryParser, helpers: HelperInliner) -> None:
+    def __init__(self, parser: QueryParser, helpers: QueryHelperInliner) -> None:
         self.parser, self.temp_count, self.helpers = parser, 0, helpers
         self.self_name = helpers.scope.self_name
         self.queryset_blocks: dict[str, list[ast.stmt]] = {}

@@ -6,7 +6,7 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from quorate.language.database.dialects import serializable_templates
+from quorate.language.database import serializable_templates
 from quorate.language.database.live_locals import LocalPromoted
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery

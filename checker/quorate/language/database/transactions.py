@@ -6,10 +6,10 @@ import ast
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.language.database import innodb_locks, shared_locks
+from quorate.language.database import innodb_locks, serializable, shared_locks
 from quorate.language.database import transaction_templates as templates
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.dialects import serializable, sqlite
+from quorate.language.database.dialects import sqlite
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.query_parser import ADVISORY_TABLE

@@ -7,9 +7,8 @@ import functools
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from quorate.language.database import shared_locks
+from quorate.language.database import serializable, serializable_templates, shared_locks
 from quorate.language.database.captured_arguments import capture_arguments
-from quorate.language.database.dialects import serializable, serializable_templates
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import CheckQueue

@@ -5,7 +5,8 @@ from __future__ import annotations
 import ast
 import copy
 
-from quorate.language.database.dialects import serializable, sqlite
+from quorate.language.database import serializable
+from quorate.language.database.dialects import sqlite
 from quorate.language.database.program_points import IDLE, TransactionStep
 from quorate.language.database.query_parser import ADVISORY_TABLE
 from quorate.language.database.statements import templates
