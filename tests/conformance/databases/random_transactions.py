@@ -312,6 +312,9 @@ class _Generator:
         indexed = {"id", "parent", *self.unique} if self.is_mariadb and "index_choice" not in self.features else set()
         if len(indexed.intersection(columns)) > 1:
             columns.pop()
+        if self.is_mariadb and len(self.unique) > 1 and self.program.level != "read committed":
+            # The model refuses searches that take gap locks in a multi-column index.
+            columns = [column for column in columns if column != self.unique[0]]
         lookups = [self.lookup(table, column, is_equality=column in indexed) for column in columns]
         arguments = ", ".join(argument for argument, _, _ in lookups)
         if not lookups:

@@ -7,9 +7,11 @@ id order.
 from __future__ import annotations
 
 import ast
+import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from quorate.language.database.conditions import reads_row
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.foreign_keys import as_foreign_key
 from quorate.language.declarations import Declaration, Int, Members, Node, Option
@@ -54,6 +56,17 @@ def find_index_lookup(where: object, indexes: list[TableIndex]) -> IndexLookup |
     """Return the lookup for the first index that answers a conjunct of `where`, or None."""
     by_column = {index.column: test for index in indexes for test in _conjuncts(where) if _can_use_index(test, index)}
     return next((IndexLookup(index, by_column[index.column]) for index in indexes if index.column in by_column), None)
+
+
+def find_composite_prefix(where: object, table: DatabaseTable) -> dict[str, ast.expr]:
+    """Return the values to which `where` fixes the most leading columns of a multi-column unique index."""
+    fixed: dict[str, ast.expr] = {}
+    for test in _conjuncts(where):
+        match test:
+            case ast.Compare(ast.Attribute(ast.Name("row_"), column), [ast.Eq()], [value]) if not reads_row(value):
+                fixed[column] = value
+    prefixes = ([*itertools.takewhile(fixed.__contains__, key)] for key in table.unique if len(key) > 1)
+    return {column: fixed[column] for column in max(prefixes, key=len, default=[])}
 
 
 def _conjuncts(where: object) -> Iterator[ast.Compare]:

@@ -4,6 +4,7 @@ import textwrap
 
 import pytest
 
+from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
 pytestmark = pytest.mark.slow
@@ -19,7 +20,7 @@ class Teams(Model):
     Team = Record(code=Int(1, 2) | None)
     teams = table(Team, id=Int(1, 2), rows={{1: Team(code=None), 2: None}}, unique=["code"])
     Member = Record(team=teams | None, n=Int(0, 2))
-    members = table(Member, id=Int(1, 2), rows={{1: Member(team=1, n=0), 2: None}})
+    members = table(Member, id=Int(1, 2), rows={{1: Member(team=1, n=0), 2: None}}, unique=[("n", "team")])
     ends = Map(Client, Int(0, 3), init=0)
 """
 METHOD = """
@@ -101,3 +102,10 @@ def test_lost_commit_cannot_bypass_deferred_check(tmp_path):
     observer = "count = self.members.count()\nif count == 2:\n    raise IntegrityError"
     ends = outcomes(tmp_path, "Postgres(deferred=True, lost_commits=1)", body, observer)
     assert {end for _, end in ends} == {OK}
+
+
+def test_innodb_refuses_gap_locks_in_a_multi_column_index(tmp_path):
+    body = "self.members.filter(n=0, team=1).delete()"
+    with pytest.raises(LoadError, match="multi-column"):
+        outcomes(tmp_path, "MySQL()", body)
+    assert outcomes(tmp_path, 'MySQL("read committed")', body) == {(OK,)}

@@ -6,8 +6,14 @@ import ast
 import copy
 from collections.abc import Iterable
 
-from quorate.language.database.conditions import is_null
-from quorate.language.database.innodb_indexes import IndexLookup, TableIndex, find_index_lookup, table_indexes
+from quorate.language.database.conditions import conjoin, is_null
+from quorate.language.database.innodb_indexes import (
+    IndexLookup,
+    TableIndex,
+    find_composite_prefix,
+    find_index_lookup,
+    table_indexes,
+)
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements import innodb_templates, templates
@@ -21,6 +27,14 @@ class InnodbWriter(StatementWriter):
         super().__init__(splitter, point)
         self.indexes = table_indexes(self.table)
         self.lookup = find_index_lookup(self.where, self.indexes)
+        self.prefix = find_composite_prefix(self.where, self.table)
+        """The column values with which the statement searches a multi-column index, if it does."""
+        if self.lookup is not None and (self.lookup.index.is_unique or len(self.prefix) < 2):
+            self.prefix = {}
+        if self.prefix and splitter.isolation.locks_gaps and not self.query.is_read_only:
+            message = "the gap locks of a search in a multi-column unique index are not modeled"
+            hint = 'select the row by its id, or use the isolation level "read committed"'
+            raise splitter.parser.error("Q704", message, self.node, hint)
 
     def uses_snapshot(self) -> bool:
         """Return True only for a nonlocking read, since writes and locking reads see the latest rows."""
@@ -67,7 +81,7 @@ class InnodbWriter(StatementWriter):
         writes = not self.is_shared
         wait = self.wait_for_row("r_", writes=writes)
         on_locked = self.on_locked(wait)
-        if not locks_gaps and query.op == "update" and lookup is None:
+        if not locks_gaps and query.op == "update" and lookup is None and not self.prefix:
             on_locked = self.fill(innodb_templates.semi_consistent_read, WAIT=wait)
         lock = self.take_lock(writes=writes)
         # A row found through a unique index stays locked even if the rest of the condition fails.
@@ -91,6 +105,10 @@ class InnodbWriter(StatementWriter):
 
     def is_scanned(self) -> ast.expr:
         """Return the condition that the scan visits the current row."""
+        if self.prefix:
+            entry = innodb_templates.in_index
+            tests = [self.scope.expression(entry, COLUMN=name, VALUE=value) for name, value in self.prefix.items()]
+            return conjoin(tests, self.where)
         if self.lookup is None:
             return ast.Constant(True)
         column, test = self.lookup.index.column, self.lookup.comparison
