@@ -86,7 +86,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
                     self.lower_step_from(Continuation(tuple(node.body), "try", node, block.skip(1))), False
                 )
             case ast.Raise():
-                return StepFragment(self.emit_failure(block, _exception_name(node), node), False)
+                return StepFragment(self.emit_failure(block, self._raised_class(node, block), node), False)
         is_visible = _is_visible(node, self.self_name)
         if self.has_queried and is_visible:
             return StepFragment(self.end_step(block, "step", node), False)
@@ -146,10 +146,29 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         self.max_savepoint_depth = max(self.max_savepoint_depth, inner.savepoint_depth)
         return inner, self.emit_savepoint("save", inner)
 
+    def _raised_class(self, node: ast.Raise, block: Continuation) -> str:
+        """Return the name of the class that `raise` throws. Raises TransformError if it is needed but unknown."""
+        error = node.exc.func if isinstance(node.exc, ast.Call) else node.exc
+        handlers = [
+            handler
+            for statement in self.body
+            for handler in ast.walk(statement)
+            if isinstance(handler, ast.ExceptHandler) and node in ast.walk(handler)
+        ]
+        for handler in reversed(handlers):
+            if error is None or ast.unparse(error) == handler.name:
+                error = handler.type if isinstance(handler.type, ast.Name | ast.Attribute) else None
+                if _class_name(error) in ("Exception", "DatabaseError") and _has_handler(block):
+                    hint = "catch one specific class, such as IntegrityError, before raising it again"
+                    raise self.parser.error("Q706", "the class of this re-raised error is unknown", node, hint)
+                break
+        return _class_name(error)
+
     def emit_failure(self, block: Continuation | None, error: str, node: ast.stmt) -> list[ast.stmt]:
         """Emit the unwinding of an error: roll back the enclosing blocks until an `except` catches it."""
         assert block is not None
-        raised, message = FAILURES.get(error, ((error, "Exception"), error))
+        bases = next((classes for classes, _ in FAILURES.values() if classes[0] == error), (error, "Exception"))
+        raised, message = FAILURES.get(error, (bases, error))
         code = self.emit(f'title_(self, "→ {message}")', node)
         # After a database error, PostgreSQL rejects all statements until a rollback.
         is_aborted = error in FAILURES and error not in ("missing", "busy")
@@ -275,9 +294,13 @@ def _preorder(node: ast.AST) -> Iterator[ast.AST]:
         yield from _preorder(child)
 
 
-def _exception_name(node: ast.Raise) -> str:
-    error = node.exc.func if isinstance(node.exc, ast.Call) else node.exc
+def _class_name(error: ast.expr | None) -> str:
     return "Exception" if error is None else ast.unparse(error).rpartition(".")[2]
+
+
+def _has_handler(block: Continuation | None) -> bool:
+    """Return True if `block` is inside a `try`."""
+    return block is not None and (block.kind == "try" or _has_handler(block.outer))
 
 
 def _catches(handler: ast.ExceptHandler, raised: tuple[str, ...]) -> bool:

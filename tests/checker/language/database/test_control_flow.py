@@ -1,4 +1,4 @@
-"""Tests that loops with `else` and tuple assignments in a transaction behave as in Python, or are rejected."""
+"""Tests that loops with `else`, tuple assignments and `raise` in a transaction behave as in Python, or are rejected."""
 
 import textwrap
 
@@ -8,7 +8,8 @@ from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
 HEAD = """\
-from quorate import Bool, DoesNotExist, Int, Model, Node, Postgres, Record, autocommit, table
+from quorate import Bool, DatabaseError, DoesNotExist, Int, IntegrityError, Model, Node, Postgres, Record
+from quorate import autocommit, table
 
 
 class Shop(Model):
@@ -29,10 +30,8 @@ def load(tmp_path, body):
     return find_model(str(path))
 
 
-@pytest.mark.parametrize("loop", LOOPS)
-@pytest.mark.parametrize(("last", "expected"), [("pass", 2), ("break", 1)])
-def test_else_runs_unless_the_loop_breaks(tmp_path, loop, last, expected):
-    body = f"{loop}\n    self.jobs.count()\n    self.done = 1\n    {last}\nelse:\n    self.done = self.jobs.count()"
+def final_state(tmp_path, body):
+    """Run the method once, and return the state in which it ends."""
     model = load(tmp_path, body)()
     [state] = model.initial_states()
     for _ in range(20):
@@ -40,7 +39,27 @@ def test_else_runs_unless_the_loop_breaks(tmp_path, loop, last, expected):
         state = step.state
         if all(point.name == "idle" for point in state["_doing"].values()):
             break
-    assert state.done == expected
+    return state
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize(("last", "expected"), [("pass", 2), ("break", 1)])
+def test_else_runs_unless_the_loop_breaks(tmp_path, loop, last, expected):
+    body = f"{loop}\n    self.jobs.count()\n    self.done = 1\n    {last}\nelse:\n    self.done = self.jobs.count()"
+    assert final_state(tmp_path, body).done == expected
+
+
+@pytest.mark.parametrize(
+    ("inner", "outer"),
+    [
+        ("raise", "DoesNotExist"),
+        ("raise IntegrityError", "DatabaseError"),
+        ("raise IntegrityError()", "IntegrityError"),
+    ],
+)
+def test_outer_handler_catches_an_error_raised_in_a_handler(tmp_path, inner, outer):
+    body = f"try:\n    try:\n        self.jobs.get(taken=True)\n    except DoesNotExist:\n        {inner}\n"
+    assert final_state(tmp_path, f"{body}except {outer}:\n    self.done = 2").done == 2
 
 
 @pytest.mark.parametrize(
@@ -48,6 +67,7 @@ def test_else_runs_unless_the_loop_breaks(tmp_path, loop, last, expected):
     [
         "while self.jobs.exists():\n    self.jobs.delete()\nelse:\n    self.done = 1",
         "a = self.jobs.count()\nself.jobs.delete()\na, self.done = self.jobs.count(), a",
+        "try:\n    try:\n        self.jobs.get()\n    except Exception:\n        raise\nexcept DoesNotExist:\n    pass",
         "self.done, n = 1, self.jobs.count()",
         "a = 0\ntry:\n    a, job = 1, self.jobs.get(taken=True)\nexcept DoesNotExist:\n    self.done = a",
     ],
