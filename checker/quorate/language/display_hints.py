@@ -6,12 +6,17 @@ import enum
 from typing import Any
 
 
-def title(model: Any, /, *words: Any, **values: Any) -> None:
+def title(model: Any, *words: Any, **values: Any) -> None:
     """Label the current step in traces and diagrams: `title(self, "reads", stock=item.stock)`.
 
     `words` are printed in order, followed by `values` as `name=value`. Several calls in one step are concatenated. The
     state is not affected.
     """
+    record_title(model, *words, **values)
+
+
+def record_title(model: Any, /, *words: Any, **values: Any) -> None:
+    """Label the current step like `title`, but also accept a value named `model`, as a table's column may be."""
     parts: list[str] = vars(model).setdefault("_title", [])
     parts += [*map(_format_value, words), *(f"{name}={_format_value(value)}" for name, value in values.items())]
 

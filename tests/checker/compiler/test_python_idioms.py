@@ -280,7 +280,7 @@ REFUSED = {
     "now = datetime.datetime.now()": ("Q211", "datetime.datetime.now()", "timeout as an action"),
     "x = uuid.uuid4()": ("Q211", "uuid.uuid4()", "Node(3)"),
     "asyncio.sleep(1)": ("Q211", "asyncio.sleep(1)", "action for each step"),
-    "x = self.fetch()": ("Q211", "self.fetch()", "write def"),
+    "x = self.fetch()": ("Q211", "self.fetch()", "plain def"),
     "print(f'{w} takes it')": ("Q211", "print(f'{w} takes it')", "remove it"),
     "logging.info('%s', w)": ("Q211", "logging.info('%s', w)", "remove it"),
     "log.info('%s', w)": ("Q211", "log.info('%s', w)", "remove it"),
