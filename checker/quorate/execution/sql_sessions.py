@@ -19,7 +19,7 @@ from quorate.execution.deadlock_victims import (
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declarations import Database, DatabaseTable, MySQL, Postgres, SQLite
 from quorate.language.database.foreign_keys import ForeignKeys
-from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.sql import INNODB_SHARE_MODE, format_sql, quote_identifier, sql_literal
 from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.model import Model

@@ -17,7 +17,7 @@ from random_transactions import COLUMNS, NO_ROW, Program, Row, encode_row, gener
 from server_drivers import OBSERVER, Driver, Response
 
 from quorate.data.errors import QuorateError
-from quorate.language.database.split_transaction import FAILURES
+from quorate.language.database.frontend.split_transaction import FAILURES
 
 ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize")
 UNOBSERVABLE = ("BEGIN", "SAVEPOINT", "RELEASE")

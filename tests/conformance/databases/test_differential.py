@@ -11,7 +11,7 @@ from differential import compare
 from random_transactions import LEVELS, features_of, generate
 from server_drivers import DRIVERS
 
-from quorate.language.database import query_parser
+from quorate.language.database import queries
 
 CASES = [(database, level) for database in ("sqlite", "postgres", "mariadb") for level in LEVELS[database]]
 MAX_LOOSE_SHARE = 0.05
@@ -74,9 +74,9 @@ def test_generator_draws_every_method_keyword_and_lookup():
         for node in ast.walk(ast.parse(generate("postgres", seed, features_of("postgres")).source)):
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
                 drawn.setdefault(node.func.attr, set()).update(keyword.arg for keyword in node.keywords)
-    methods = {*query_parser.QUERYSET_METHODS, *query_parser.READ_METHODS, *query_parser.WRITE_METHODS}
-    assert {*methods, *query_parser.ADVISORY_METHODS, *query_parser.KEYWORDS} <= set(drawn)
-    for method, keywords in query_parser.KEYWORDS.items():
+    methods = {*queries.QUERYSET_METHODS, *queries.READ_METHODS, *queries.WRITE_METHODS}
+    assert {*methods, *queries.ADVISORY_METHODS, *queries.KEYWORDS} <= set(drawn)
+    for method, keywords in queries.KEYWORDS.items():
         assert set(keywords) <= drawn[method], method
     for method in ("filter", "exclude"):
-        assert {keyword.partition("__")[2] for keyword in drawn[method]} == {*query_parser.LOOKUPS, "isnull"}
+        assert {keyword.partition("__")[2] for keyword in drawn[method]} == {*queries.LOOKUPS, "isnull"}

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from quorate.analyses.repair.edits import Edit, EditableMethod
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.query_parser import ID_COLUMNS
+from quorate.language.database.queries import ID_COLUMNS
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
-from quorate.language.database.query_parser import QueryParser
+from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.model import derive_model
 from quorate.language.transform.errors import TransformError
 from quorate.search.limits import Limits

@@ -14,14 +14,14 @@ from quorate.language.database import serializable
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
-from quorate.language.database.helper_inlining import InlinedAttributes, overrides_inlined
-from quorate.language.database.non_transactional_access import check_helper_calls, check_table_access
+from quorate.language.database.frontend.helper_inlining import InlinedAttributes, overrides_inlined
+from quorate.language.database.frontend.non_transactional_access import check_helper_calls, check_table_access
+from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
-from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import queue_variables
 from quorate.language.database.shared_locks import LockUsage
-from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements.row_locks import NEXT_ROW
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps

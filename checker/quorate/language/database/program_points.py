@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from quorate.language.database.query_parser import TableQuery
+from quorate.language.database.queries import TableQuery
 from quorate.language.declarations import Declaration
 from quorate.language.transform.continuations import Continuation
 

@@ -9,8 +9,8 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.method_scope import MethodScope
-from quorate.language.database.query_parser import QueryParser
+from quorate.language.database.frontend.method_scope import MethodScope
+from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import compile_function, generated_tree

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.language.database.query_parser import TableQuery
+from quorate.language.database.queries import TableQuery
 from quorate.language.database.step_globals import within_
 from quorate.language.transform.templates import Block, template
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.declarations import Option
 from quorate.language.types import NodeValue
 

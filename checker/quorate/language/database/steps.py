@@ -7,11 +7,11 @@ import ast
 from typing import Any
 
 from quorate.language.database import serializable_templates
-from quorate.language.database.live_locals import LocalPromoted
+from quorate.language.database.frontend.live_locals import LocalPromoted
+from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
-from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import CheckQueue
-from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter

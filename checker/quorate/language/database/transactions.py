@@ -12,7 +12,7 @@ from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.dialects import sqlite
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
-from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope

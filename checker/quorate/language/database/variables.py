@@ -11,7 +11,7 @@ from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.program_points import IDLE
-from quorate.language.database.query_parser import ADVISORY_TABLE, LiveLocal
+from quorate.language.database.queries import ADVISORY_TABLE, LiveLocal
 from quorate.language.database.shared_locks import MAX_SESSION_DEPTH
 from quorate.language.database.transactions import DatabaseTraits
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from quorate.language.database import serializable, serializable_templates, shared_locks
-from quorate.language.database.captured_arguments import capture_arguments
+from quorate.language.database.frontend.captured_arguments import capture_arguments
+from quorate.language.database.frontend.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
 from quorate.language.database.program_points import ProgramPoint
-from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import CheckQueue
-from quorate.language.database.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
 from quorate.language.database.sql import INNODB_SHARE_MODE, LOCK_MODES, WAIT_POLICIES, alternate_parts, sql_parts
 from quorate.language.database.statements import templates
 from quorate.language.declarations import Option

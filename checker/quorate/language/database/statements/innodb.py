@@ -7,6 +7,7 @@ import copy
 from collections.abc import Iterable
 
 from quorate.language.database.conditions import conjoin, is_null
+from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.innodb_indexes import (
     IndexLookup,
     TableIndex,
@@ -15,7 +16,6 @@ from quorate.language.database.innodb_indexes import (
     table_indexes,
 )
 from quorate.language.database.program_points import ProgramPoint
-from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements import innodb_templates, templates
 from quorate.language.database.statements.writer import StatementWriter
 

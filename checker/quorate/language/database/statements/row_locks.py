@@ -10,7 +10,7 @@ from __future__ import annotations
 import ast
 
 from quorate.language.database import foreign_keys, shared_locks
-from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.base import BaseStatementWriter
 

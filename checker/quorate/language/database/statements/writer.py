@@ -8,7 +8,7 @@ import copy
 from quorate.language.database import serializable
 from quorate.language.database.dialects import sqlite
 from quorate.language.database.program_points import IDLE, TransactionStep
-from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.inserts import InsertWriter
 from quorate.language.database.statements.row_locks import NEXT_ROW

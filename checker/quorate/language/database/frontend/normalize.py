@@ -7,8 +7,9 @@ import copy
 from collections.abc import Iterator
 from typing import Any
 
-from quorate.language.database.helper_inlining import QueryHelperInliner
-from quorate.language.database.query_parser import ID_COLUMNS, LiveLocal, QueryParser, TableQuery
+from quorate.language.database.frontend.helper_inlining import QueryHelperInliner
+from quorate.language.database.frontend.query_parser import QueryParser
+from quorate.language.database.queries import ID_COLUMNS, LiveLocal, TableQuery
 from quorate.language.declarations import Int
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr, parse_statements, replace_variables

@@ -11,11 +11,12 @@ from quorate.data.errors import LoadError
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
 from quorate.language.database.foreign_keys import ForeignKeys
-from quorate.language.database.helper_inlining import QueryHelperInliner, bound_names
-from quorate.language.database.local_type_inference import LocalTypeInferrer
-from quorate.language.database.method_scope import MethodScope
-from quorate.language.database.normalize import QueryNormalizer
-from quorate.language.database.query_parser import LiveLocal, QueryParser
+from quorate.language.database.frontend.helper_inlining import QueryHelperInliner, bound_names
+from quorate.language.database.frontend.local_type_inference import LocalTypeInferrer
+from quorate.language.database.frontend.method_scope import MethodScope
+from quorate.language.database.frontend.normalize import QueryNormalizer
+from quorate.language.database.frontend.query_parser import QueryParser
+from quorate.language.database.queries import LiveLocal
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.text_templates import Part, parse_expr, parse_statements
 

@@ -13,8 +13,9 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.database.declarations import Database
-from quorate.language.database.method_scope import UNKNOWN, MethodScope, visible_names
-from quorate.language.database.query_parser import KEYWORDS, QueryParser
+from quorate.language.database.frontend.method_scope import UNKNOWN, MethodScope, visible_names
+from quorate.language.database.frontend.query_parser import QueryParser
+from quorate.language.database.queries import KEYWORDS
 from quorate.language.params import Expression
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.text_templates import parse_expr

@@ -8,8 +8,8 @@ from types import FunctionType
 
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration
-from quorate.language.database.helper_inlining import reachable_methods
-from quorate.language.database.query_parser import KEYWORDS
+from quorate.language.database.frontend.helper_inlining import reachable_methods
+from quorate.language.database.queries import KEYWORDS
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.errors import TransformError

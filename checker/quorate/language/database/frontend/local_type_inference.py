@@ -9,8 +9,9 @@ from typing import Any
 
 from quorate.language.collections import Map
 from quorate.language.database.conditions import is_null
-from quorate.language.database.method_scope import MethodScope
-from quorate.language.database.query_parser import ID_COLUMNS, QueryParser
+from quorate.language.database.frontend.method_scope import MethodScope
+from quorate.language.database.frontend.query_parser import QueryParser
+from quorate.language.database.queries import ID_COLUMNS
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record, Var, as_declaration
 
 

@@ -9,8 +9,8 @@ from typing import Any
 
 from quorate.language.collections import Map
 from quorate.language.database.conditions import reads_row
-from quorate.language.database.live_locals import LocalPromoted, TransactionMethod
-from quorate.language.database.query_parser import LiveLocal, TableQuery
+from quorate.language.database.frontend.live_locals import LocalPromoted, TransactionMethod
+from quorate.language.database.queries import LiveLocal, TableQuery
 from quorate.language.declarations import Declaration
 from quorate.language.types import UNSET
 

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
-from quorate.language.database.helper_inlining import is_helper_return
-from quorate.language.database.live_locals import TransactionMethod
+from quorate.language.database.frontend.helper_inlining import is_helper_return
+from quorate.language.database.frontend.live_locals import TransactionMethod
 from quorate.language.database.program_points import ProgramPoint, StepOperation
-from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.shared_locks import LockUsage
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.transform.continuations import Continuation, live_names
