@@ -1,3 +1,4 @@
+# ruff: noqa: N803
 """Queries in properties, such as `self.orders.filter(customer=c).count() <= 1`, which read committed rows."""
 
 from __future__ import annotations
@@ -14,10 +15,22 @@ from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import compile_function, generated_tree
-from quorate.language.transform.text_templates import parse_expr
+from quorate.language.transform.templates import template
 
-ROW_SCAN = "for r_, row_ in TABLE.items() if row_ is not None and WHERE"
-QUERY_EXPRS = {"count": f"sum(1 {ROW_SCAN})", "len": f"sum(1 {ROW_SCAN})", "exists": f"any(True {ROW_SCAN})"}
+
+@template
+def count_rows(TABLE: Any, WHERE: Any) -> Any:
+    """Count the committed rows that match."""
+    return sum(1 for r_, row_ in TABLE.items() if row_ is not None and WHERE)
+
+
+@template
+def any_row(TABLE: Any, WHERE: Any) -> Any:
+    """Test whether a committed row matches."""
+    return any(True for r_, row_ in TABLE.items() if row_ is not None and WHERE)
+
+
+QUERY_EXPRS = {"count": count_rows, "len": count_rows, "exists": any_row}
 """The supported query operations, as expressions over the map that represents a table."""
 
 
@@ -71,7 +84,7 @@ class _PropertyQueryRewriter(ast.NodeTransformer):
         where = ast.Constant(True) if query.where is None else query.where
         # The arguments of a query may contain further queries.
         where = self.visit(where)
-        lowered = parse_expr(QUERY_EXPRS[query.op], node, {"TABLE": table, "WHERE": where})
+        lowered = QUERY_EXPRS[query.op].expression(node, TABLE=table, WHERE=where)
         # Explanations show the loop variables, so give them readable names where possible.
         readable = {"r_": "id", "row_": "row"}
         if readable.keys().isdisjoint(self.user_names) and not {*readable.values()} & self.user_names:

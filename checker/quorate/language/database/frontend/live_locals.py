@@ -18,6 +18,7 @@ from quorate.language.database.frontend.normalize import QueryNormalizer
 from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.database.queries import LiveLocal
 from quorate.language.source.parse_cache import find_function_def
+from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import Part, parse_expr, parse_statements
 
 
@@ -150,6 +151,10 @@ class TransactionMethod:
     def emit(self, text: str, where: Any, **parts: Part) -> list[ast.stmt]:
         """Parse a source template into statements, with `W` bound to the client."""
         return parse_statements(text, where, self.base_parts | parts)
+
+    def fill(self, code: Template, where: ast.AST, /, **parts: Part | str) -> list[ast.stmt]:
+        """Instantiate a template, with `W` bound to the client."""
+        return TemplateScope(where, self.base_parts).statements(code, **parts)
 
 
 class _LocalRewriter(ast.NodeTransformer):

@@ -8,14 +8,16 @@ from collections.abc import Iterator
 
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
+from quorate.language.database.frontend import templates
 from quorate.language.database.frontend.helper_inlining import is_helper_return
 from quorate.language.database.frontend.live_locals import TransactionMethod
-from quorate.language.database.program_points import ProgramPoint, StepOperation
+from quorate.language.database.program_points import IDLE, ProgramPoint, StepOperation
 from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.shared_locks import LockUsage
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.transform.continuations import Continuation, live_names
 from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment
+from quorate.language.transform.text_templates import parse_expr
 
 FAILURES = {
     "unique": (("IntegrityError", "DatabaseError", "Exception"), "violates a unique constraint"),
@@ -184,7 +186,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
             is_aborted = False
         while block is not None:
             if block.kind == "transaction":
-                code += self.emit('self._rollback(W)\ntitle_(self, "ROLLBACK")\nin_sql_(self, None, "ROLLBACK")', node)
+                code += self.fill(templates.roll_back, node)
                 is_aborted = False
             if block.kind == "savepoint" and not ends_transaction:
                 code += self.emit_savepoint("roll_back_to", block)
@@ -234,8 +236,8 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
             # For a savepoint at the very start, MySQL ends the InnoDB transaction and begins a new one.
             helper = "_rollback"
         sql = {"save": "SAVEPOINT", "release": "RELEASE SAVEPOINT", "roll_back_to": "ROLLBACK TO SAVEPOINT"}[verb]
-        source = f'self.{helper}(W)\nin_sql_(self, {self.begin_sql!r}, "{sql} s{depth}")'
-        return self.emit(source, block.node)
+        begin, text = (parse_expr(repr(text), block.node) for text in (self.begin_sql, f"{sql} s{depth}"))
+        return self.fill(templates.savepoint, block.node, HELPER=helper, BEGIN=begin, SQL=text)
 
     def _precedes_queries(self, savepoint: Continuation) -> bool:
         """Return True if no query of the transaction can run before a savepoint."""
@@ -249,7 +251,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
 
     def emit_method_exit(self) -> list[ast.stmt]:
         """Emit the end of the method: clear all locals and make the client idle."""
-        return [*self.clear_dead(set()), *self.emit("self._doing[W] = self._Place.idle\nreturn", self.tree)]
+        return [*self.clear_dead(set()), *self.fill(templates.go_to, self.tree, LABEL=IDLE)]
 
     def end_step(self, block: Continuation, op: StepOperation, node: ast.stmt) -> list[ast.stmt]:
         """Emit the end of a step: clear dead locals and move the program counter to the point before `node`."""
@@ -261,7 +263,7 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
             live |= {*self.extra_args}
         for name in sorted(live - self.locals.keys()):
             self.promote(name)
-        return [*self.clear_dead(live), *self.emit(f"self._doing[W] = self._Place.{label}\nreturn", node)]
+        return [*self.clear_dead(live), *self.fill(templates.go_to, node, LABEL=label)]
 
     def point_before(self, block: Continuation, op: StepOperation, node: ast.stmt) -> ProgramPoint:
         """Return the program point before a step, creating it with a unique label on first use."""

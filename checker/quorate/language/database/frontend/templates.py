@@ -1,0 +1,73 @@
+# ruff: noqa: N803, N806
+"""Templates for the control flow of a transaction. ROWS maps each id to a fetched row or None."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from quorate.language.database.declarations import DoesNotExist, MultipleObjectsReturned
+from quorate.language.database.step_globals import in_sql_, title_
+from quorate.language.transform.templates import Block, template
+
+
+@template
+def row_loop(self: Any, ROWS: Any, NAME: Any, BODY: Block) -> None:
+    """Run BODY for each fetched row, in id order."""
+    while any(ROWS[r_] is not None for r_ in self.TABLE_id):
+        for r_ in self.TABLE_id:
+            if ROWS[r_] is not None:
+                NAME = ROWS[r_]  # noqa: F841
+                ROWS[r_] = None
+                break
+        BODY()
+
+
+@template
+def range_loop(LAST: Any, BODY: Block) -> None:
+    """Run BODY for each value from 0 to LAST."""
+    NAME = -1
+    while NAME < LAST:
+        NAME = NAME + 1
+        BODY()
+
+
+@template
+def only_row(self: Any, ROWS: Any, STORE: Block) -> None:
+    """Run STORE for the only fetched row, or raise as Django's `get` does."""
+    if all(ROWS[r_] is None for r_ in self.TABLE_id):
+        raise DoesNotExist
+    if sum(1 for r_ in self.TABLE_id if ROWS[r_] is not None) > 1:
+        ROWS = {r_: None for r_ in self.TABLE_id}  # noqa: C420
+        raise MultipleObjectsReturned
+    for r_ in self.TABLE_id:
+        if ROWS[r_] is not None:
+            STORE()
+            ROWS[r_] = None
+
+
+@template
+def store_row(ROWS: Any, r_: Any) -> None:
+    """Assign the current row to the local NAME."""
+    NAME = ROWS[r_]  # noqa: F841
+
+
+@template
+def go_to(self: Any, W: Any) -> None:
+    """End the step, and continue at the program point LABEL."""
+    self._doing[W] = self._Place.LABEL
+    return
+
+
+@template
+def roll_back(self: Any, W: Any) -> None:
+    """Roll back the transaction after an error."""
+    self._rollback(W)
+    title_(self, "ROLLBACK")
+    in_sql_(self, None, "ROLLBACK")
+
+
+@template
+def savepoint(self: Any, W: Any, BEGIN: Any, SQL: Any) -> None:
+    """Run the savepoint operation HELPER, and record its SQL."""
+    self.HELPER(W)
+    in_sql_(self, BEGIN, SQL)
