@@ -10,6 +10,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.frontend.django_shorthands import ShorthandRewriter
 from quorate.language.database.frontend.method_scope import MethodScope
 from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.properties.base import Property
@@ -54,7 +55,7 @@ def _lower_predicate(model: type, condition: FunctionType, tables: Mapping[str, 
     scope = MethodScope(model, condition, reads_class_constants=False)
     scope.local_names |= {n.id for n in ast.walk(tree) if isinstance(n, ast.Name) and isinstance(n.ctx, ast.Store)}
     rewriter = _PropertyQueryRewriter(QueryParser(code.co_filename, tables, {}, scope=scope), used)
-    rewritten = rewriter.visit(copy.deepcopy(tree))
+    rewritten = rewriter.visit(ShorthandRewriter(rewriter.parser).visit(copy.deepcopy(tree)))
     if not rewriter.query_count:
         return condition
     assert isinstance(rewritten, ast.FunctionDef)

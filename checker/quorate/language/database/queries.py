@@ -11,18 +11,19 @@ from quorate.language.declarations import Bool, Declaration, Int
 
 LOOKUPS = {"": "==", "exact": "==", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "ne": "!=", "in": "in"}
 """The Python operator for each Django field lookup, as in `stock__gt=0`."""
-QUERYSET_METHODS = ("filter", "exclude", "all", "select_for_update", "select_for_share")
+QUERYSET_METHODS = ("filter", "exclude", "all", "order_by", "select_for_update", "select_for_share")
 READ_METHODS = ("first", "get", "count", "exists")
 WRITE_METHODS = ("update", "delete", "create")
 ADVISORY_METHODS = ("advisory_lock", "try_advisory_lock", "session_lock", "try_session_lock", "session_unlock")
 ROW_METHODS = ("save", "update", "delete", "refresh_from_db")
-COLUMN_METHODS = ("filter", "exclude", "get", "update", "create")
+COLUMN_METHODS = ("filter", "exclude", "get", "update", "create", "get_or_create")
 """The methods that take columns or lookups as keywords, in addition to their `KEYWORDS`."""
 KEYWORDS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys((*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS, *ROW_METHODS, *ADVISORY_METHODS, "atomic"), ()),
     "select_for_update": ("nowait", "skip_locked", "no_key", "of"),
     "select_for_share": ("nowait", "skip_locked"),
     "create": ("on_conflict",),
+    "get_or_create": ("defaults",),
     "save": ("update_fields",),
 }
 """The options that each method of the query API accepts. The parser rejects all others."""

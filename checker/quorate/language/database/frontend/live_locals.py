@@ -69,6 +69,7 @@ class TransactionMethod:
         """The local that holds each state expression in a statement's arguments while the statement waits."""
         self.inferrer = LocalTypeInferrer(self.parser, self.scope, method.arguments)
         self.normalizer = QueryNormalizer(self.parser, QueryHelperInliner(self.parser, self.scope, body, self.tree))
+        self.normalizer.atomic_depth = int(method.is_atomic)
         has_docstring = ast.get_docstring(self.tree) is not None
         self.body = self.normalizer.normalize(self.tree.body[has_docstring:])
 

@@ -8,6 +8,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from quorate.language.database.frontend import templates
+from quorate.language.database.frontend.django_shorthands import (
+    ShorthandRewriter,
+    expand_get_or_create,
+    reject_column_assignment,
+)
 from quorate.language.database.frontend.helper_inlining import QueryHelperInliner
 from quorate.language.database.frontend.query_hoisting import QueryHoister
 from quorate.language.database.frontend.query_parser import QueryParser
@@ -41,6 +46,8 @@ class QueryNormalizer:
             try:
                 self._expand_in_place(statement)
                 match statement:
+                    case _ if expansion := expand_get_or_create(self.parser, statement, self.self_name):
+                        normalized += self.normalize(expansion)
                     case ast.Assign([ast.Name(name)], value) if self.parser.is_queryset(value):
                         normalized += self._bind_queryset(name, statement, statements, position)
                     case _:
@@ -51,11 +58,18 @@ class QueryNormalizer:
 
     def _expand_in_place(self, node: ast.stmt) -> None:
         """Substitute query set locals and one-line helpers in the expressions of a statement, but not in its blocks."""
+        shorthands = ShorthandRewriter(self.parser)
         for name in ("value", "test", "iter"):
             if isinstance(value := getattr(node, name, None), ast.expr):
                 if self.parser.querysets:
                     value = replace_variables(value, copy.deepcopy(self.parser.querysets))
-                setattr(node, name, self.helpers.expand_expressions(value))
+                setattr(node, name, shorthands.visit(self.helpers.expand_expressions(value)))
+        match node:
+            case ast.Assign(targets):
+                node.targets = [shorthands.visit(target) for target in targets]
+            case ast.For(_, ast.Call(ast.Name("list"), [rows], [])) if self.parser.is_queryset(rows):
+                node.iter = rows
+        reject_column_assignment(self.parser, node)
 
     def _bind_queryset(self, name: str, node: ast.Assign, block: list[ast.stmt], position: int) -> list[ast.stmt]:
         """Bind a query set, which is substituted at each use. Raises TransformError if that changes its meaning."""

@@ -64,7 +64,7 @@ class QueryHoister(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> ast.AST:
         parser = self.parser
         match node:
-            case ast.Subscript(ast.Attribute(ast.Name(), name)) if name in parser.tables:
+            case ast.Subscript(ast.Attribute(_, name) as table) if parser.is_table(table):
                 hint = f"write self.{name}.get(id=...), or self.{name}.filter(...).update(...)"
                 raise parser.error("Q704", "indexing a table bypasses the database", node, hint)
             case ast.Call() if self.helpers.resolve(node) is not None:

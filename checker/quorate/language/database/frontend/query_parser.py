@@ -11,7 +11,12 @@ from quorate.language.database import conditions
 from quorate.language.database.declarations import Database, DatabaseTable, MariaDB, MySQL
 from quorate.language.database.frontend.method_scope import UNKNOWN
 from quorate.language.database.frontend.operand_parser import OperandParser
-from quorate.language.database.frontend.unsupported_orm_hints import KEYWORD_HINTS, UNLOCK_HINT, hint_for_method
+from quorate.language.database.frontend.unsupported_orm_hints import (
+    KEYWORD_HINTS,
+    ORDER_HINT,
+    UNLOCK_HINT,
+    hint_for_method,
+)
 from quorate.language.database.queries import (
     ADVISORY_METHODS,
     ADVISORY_TABLE,
@@ -39,6 +44,13 @@ class QueryParser(OperandParser):
     """The loop variable that iterates over each fetched result set."""
     db: Database | None = None
 
+    def is_table(self, node: ast.expr) -> bool:
+        """Return True for a table of the model, but not for another object's attribute of the same name."""
+        match node:
+            case ast.Attribute(ast.Name(owner), name):
+                return name in self.tables and (self.scope is None or owner in ("self", self.scope.self_name))
+        return False
+
     def is_queryset(self, node: ast.expr) -> bool:
         """Return True if an expression only selects rows, without executing a statement."""
         chain = [node]
@@ -46,8 +58,8 @@ class QueryParser(OperandParser):
             chain.append(chain[-1].func.value)
         calls = [c.func.attr for c in chain if isinstance(c, ast.Call) and isinstance(c.func, ast.Attribute)]
         match chain[-1]:
-            case ast.Attribute(ast.Name(), name):
-                return name in self.tables and all(call in QUERYSET_METHODS for call in calls)
+            case ast.Attribute():
+                return self.is_table(chain[-1]) and all(call in QUERYSET_METHODS for call in calls)
             case ast.Name(name):
                 return name in self.querysets and all(call in QUERYSET_METHODS for call in calls)
         return False
@@ -81,7 +93,7 @@ class QueryParser(OperandParser):
             else:
                 break
         match node:
-            case ast.Attribute(ast.Name(), name) if name in self.tables and (calls or default_op):
+            case ast.Attribute(_, name) if self.is_table(node) and (calls or default_op):
                 query = TableQuery(name, "")
                 for link in calls:
                     query = self._apply_call(query, *link)
@@ -131,6 +143,10 @@ class QueryParser(OperandParser):
             raise self.error("Q704", f"no call can be chained after .{query.op}()", call, "write two statements")
         if name not in (methods := (*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS)):
             raise self.error("Q704", f"a table has no .{name}()", call, hint_for_method(name, methods))
+        if name == "order_by":
+            if call.keywords or [*map(self.constant, call.args)] not in (["id"], ["pk"]):
+                raise self.error("Q704", '.order_by() supports only "id"', call, ORDER_HINT)
+            return query
         kwargs = self.keywords(name, call)
         if name in WRITE_METHODS:
             query = self._without_lock(query, name, call)

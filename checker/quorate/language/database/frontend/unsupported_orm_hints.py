@@ -9,11 +9,10 @@ from quorate.data.errors import did_you_mean, join_names
 ORDER_HINT = "rows are ordered by id; use filter(...) to select another row"
 LOOP_HINT = "write a while loop that fetches one row per iteration"
 METHOD_HINTS = {
-    "get_or_create": 'write create(..., on_conflict="nothing"), and get(...)',
+    "get_or_create": "call it in a statement of its own, as in row, created = self.jobs.get_or_create(...)",
     "update_or_create": 'write create(..., on_conflict="update")',
     "bulk_create": "write create(...) for each row",
     "bulk_update": "write update(...)",
-    "order_by": ORDER_HINT,
     "reverse": ORDER_HINT,
     "last": ORDER_HINT,
     "latest": ORDER_HINT,
