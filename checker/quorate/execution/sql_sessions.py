@@ -88,10 +88,15 @@ def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterato
             "This execution depends on the order in which an UPDATE or DELETE visits its rows. That order depends on "
             "the query plan and on earlier updates, so the server may choose another."
         )
-    if any(re.search(r"\bpossible\b(?! row order)", title) for title in titles):
+    if any(re.search(r"\bpossible\b(?! row order| deadlock)", title) for title in titles):
         yield (
             "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
             "query plans and on which rows share a page, so the script rolls back in place of the failing statement."
+        )
+    if any("(possible deadlock)" in title for title in titles):
+        yield (
+            "This execution depends on a possible deadlock. The server waits for the holders of a shared lock one at "
+            "a time, so it may detect the deadlock only after another holder ends."
         )
     victims = [index for index, step in enumerate(steps) if is_deadlock_victim(step)]
     ends_in_deadlock = bool(steps) and steps[-1].state is not None and explain_lock_cycle(model.at(steps[-1].state))

@@ -58,6 +58,7 @@ class ModelRunner:
         [state] = self.model.initial_states()
         self.initial: Configuration = state, ((),) * len(self.clients)
         self.transitions: dict[tuple[Any, int], list[tuple[Any, str | None]]] = {}
+        self.must_move: set[tuple[Any, int]] = set()
         self.settled: dict[tuple[Configuration, int], dict[Configuration, Outcome]] = {}
 
     def _transitions(self, state: Any, client: int) -> list[tuple[Any, str | None]]:
@@ -76,6 +77,8 @@ class ModelRunner:
                     if step.state is not None:
                         error = next((name for name in ERRORS if FAILURES[name][1] in step.title), None)
                         transitions.append((step.state, error))
+                        if action.name not in self.model._plan_dependent_steps:
+                            self.must_move.add((state, client))
         return transitions
 
     def _successors(self, configuration: Configuration, client: int) -> list[Configuration]:
@@ -99,12 +102,8 @@ class ModelRunner:
                 recording = [other for other, place in places.items() if "_step" in place][:1]
                 waiting = [other for other, place in places.items() if place.endswith("_waits")]
                 moves = [self._successors(current, other) for other in recording or waiting]
-                # A blocked client whose only steps are serialization failures may also stay blocked.
-                # So may a deadlock victim if a lock has several holders, because a server waits for one at a time.
-                has_several = "_also_waits" in self.model.variables and any(current[0]["_also_waits"].values())
-                optional = ("serialize", "deadlock") if has_several else ("serialize",)
-                failures = _count_errors(current, optional)
-                if all(_count_errors(after, optional) > failures for move in moves for after in move):
+                # A client is blocked unless it has a step that the model does not mark as merely possible.
+                if not any((current[0], other) in self.must_move for other in recording or waiting):
                     settled[current] = self._outcome(current, waiting)
                 fresh = {after for move in moves for after in move} - visited
                 visited |= fresh
@@ -123,10 +122,6 @@ class ModelRunner:
             for name, columns in COLUMNS.items()
         )
         return Outcome(tuple(blocked), errors, tuple(tuple(state["results"][c]) for c in self.clients), *tables)
-
-
-def _count_errors(configuration: Configuration, kinds: Collection[str]) -> int:
-    return sum(error in kinds for errors in configuration[1] for error in errors)
 
 
 class ModelFaultError(Exception):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import re
 from collections import Counter
+from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
@@ -22,7 +23,6 @@ from quorate.language.database.properties import lower_property_queries
 from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import queue_variables
 from quorate.language.database.shared_locks import LockUsage
-from quorate.language.database.statements.row_locks import NEXT_ROW
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
 from quorate.language.database.transactions import DatabaseTraits, helper_methods
@@ -124,8 +124,9 @@ class _DatabaseBuilder:
         _save_table_declarations(self.model)
         steps = self._split_transactions()
         splitters = list(dict.fromkeys(splitter for splitter, _ in steps))
-        locks = _lock_usage(splitters)
-        if locks != LockUsage():
+        locks = LockUsage()
+        while (needed := _lock_usage(splitters)) != locks:
+            locks = needed
             # Every statement must respect these locks, including those of the methods that do not take them.
             for splitter in splitters:
                 splitter.locks = locks
@@ -203,10 +204,14 @@ class _DatabaseBuilder:
 
 def _lock_usage(splitters: list[TransactionSplitter]) -> LockUsage:
     """Return the optional PostgreSQL locks that the methods take. InnoDB always has shared locks, and SQLite never."""
-    if any(splitter.isolation.locks_scans or splitter.isolation.has_one_writer for splitter in splitters):
+    if any(splitter.isolation.has_one_writer for splitter in splitters):
         return LockUsage()
+    has_several_holders = any(splitter.waits_for_several for splitter in splitters)
+    if any(splitter.isolation.locks_scans for splitter in splitters):
+        return LockUsage(has_several_holders=has_several_holders)
     operations = (point.op for splitter in splitters for point in splitter.points.values())
-    return LockUsage.of(op for op in operations if isinstance(op, TableQuery))
+    usage = LockUsage.of(op for op in operations if isinstance(op, TableQuery))
+    return replace(usage, has_several_holders=has_several_holders)
 
 
 def _serializable_queries(splitters: list[TransactionSplitter]) -> list[TableQuery]:
@@ -224,7 +229,8 @@ def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> di
         assert kind is not None
         prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
         if step.is_plan_dependent:
-            prefix = f"possible {'row order' if NEXT_ROW in step.choices else 'abort'} at {prefix}"
+            event = {"reordered": "row order", "deadlocked": "deadlock"}.get(step.name.rpartition("_")[2], "abort")
+            prefix = f"possible {event} at {prefix}"
         label = f"{prefix}line {step.node.lineno} in {splitter.name}"
         counts[label] += 1
         labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"

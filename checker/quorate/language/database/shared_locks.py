@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.language.database.queries import TableQuery
-from quorate.language.database.step_globals import within_
+from quorate.language.database.step_globals import require_, within_
 from quorate.language.transform.templates import Block, template
 
 MAX_SESSION_DEPTH = 8
@@ -26,6 +26,13 @@ class LockUsage:
 
     shared_tables: frozenset[str] = frozenset()
     has_session_locks: bool = False
+    has_several_holders: bool = False
+    """True if some statement may wait for a lock that has several holders."""
+
+    @property
+    def victim_test(self) -> str:
+        """The source of the condition under which the server is certain to find the client W in a deadlock."""
+        return "self._must_deadlock(W)" if self.has_several_holders else "self._is_deadlocked(W)"
 
     @classmethod
     def of(cls, queries: Iterable[TableQuery]) -> LockUsage:
@@ -175,10 +182,7 @@ def pass_on_waits(self: Any, w: Any) -> None:
 
 @template
 def define_is_deadlocked(Any: Any) -> None:
-    """Define the test of whether a client is on a cycle of waits.
-
-    A server follows one holder at a time, in an order that is not modeled, so it may find the cycle only later.
-    """
+    """Define the test of whether a client is on a cycle of waits."""
 
     def _is_deadlocked(self: Any, w: Any) -> Any:
         reached = {v for v in self._Client if v == self._waits[w] or v in self._also_waits[w]}
@@ -189,3 +193,28 @@ def define_is_deadlocked(Any: Any) -> None:
                 if v in reached or any(v == self._waits[u] or v in self._also_waits[u] for u in reached)
             }
         return w in reached
+
+
+@template
+def define_must_deadlock(Any: Any) -> None:
+    """Define the test of whether a client is deadlocked whichever holder each client waits for first.
+
+    A server follows one holder at a time, in an order that is not modeled, so it may find another cycle only later.
+    """
+
+    def _must_deadlock(self: Any, w: Any) -> Any:
+        escapes = {v for v in self._Client if self._waits[v] is None}
+        for _ in range(len(self._Client)):
+            escapes = {
+                v
+                for v in self._Client
+                if v in escapes or any(u == self._waits[v] or u in self._also_waits[v] for u in escapes)
+            }
+        return w not in escapes and self._is_deadlocked(w)
+
+
+@template
+def require_may_deadlock(self: Any, W: Any) -> None:
+    """Enable the abort of a client that is deadlocked only if the server follows certain holders first."""
+    require_(self._doing[W] == self._Place.LABEL_waits and self._waits[W] is not None)
+    require_(self._is_deadlocked(W) and not self._must_deadlock(W))

@@ -6,7 +6,7 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from quorate.language.database import serializable_templates
+from quorate.language.database import serializable_templates, shared_locks
 from quorate.language.database.frontend.live_locals import LocalPromoted
 from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
@@ -30,11 +30,11 @@ def commit(self: Any, W: Any, DONE: Block) -> None:
 
 
 @template
-def checked_commit(self: Any, W: Any, DEADLOCK: Block, CHECKS: Block, DONE: Block) -> None:
+def checked_commit(self: Any, W: Any, IS_VICTIM: Any, DEADLOCK: Block, CHECKS: Block, DONE: Block) -> None:
     """Start or resume a COMMIT with deferred checks. A client that resumes while blocked is a deadlock victim."""
     require_(
         self._doing[W] == self._Place.LABEL
-        or (self._doing[W] == self._Place.LABEL_waits and (self._waits[W] is None or self._is_deadlocked(W)))
+        or (self._doing[W] == self._Place.LABEL_waits and (self._waits[W] is None or IS_VICTIM))
     )
     title_(self, "COMMIT")
     if self._doing[W] == self._Place.LABEL:
@@ -105,6 +105,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
         steps[:0] = writer.build_steps(prologue, has_predecessor=has_predecessor)
         if has_predecessor or writer.can_wait:
             steps[1:1] = _possible_aborts(splitter, writer.point)
+        steps += _possible_deadlocks(splitter, writer.point)
     return steps
 
 
@@ -145,8 +146,8 @@ def _save_arguments(splitter: TransactionSplitter) -> list[ast.stmt]:
 
 
 def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
-    """Return the step at a program point, plus its variants: a possible abort and a lost COMMIT."""
-    steps = [*_normal_steps(splitter, point), *_possible_aborts(splitter, point)]
+    """Return the step at a program point, plus its variants: possible aborts and a lost COMMIT."""
+    steps = [*_normal_steps(splitter, point), *_possible_aborts(splitter, point), *_possible_deadlocks(splitter, point)]
     if point.op == "commit" and splitter.loses_commits:
         body = splitter.emit(_pc_guard(point), point.node)
         if _defers_checks(splitter):
@@ -183,6 +184,22 @@ def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list
     return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_plan_dependent=True)]
 
 
+def _possible_deadlocks(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
+    """Return the step that aborts a blocked client for a deadlock that the server may also detect later, or never."""
+    if not splitter.locks.has_several_holders:
+        return []
+    if isinstance(point.op, TableQuery) and (writer := _make_writer(splitter, point)).can_wait:
+        verb = writer.heading()
+    elif point.op == "commit" and _defers_checks(splitter):
+        verb = "COMMIT"
+    else:
+        return []
+    body = _scope(splitter, point).statements(shared_locks.require_may_deadlock, LABEL=point.label)
+    body += splitter.emit(f'title_(self, "{verb} (possible deadlock)")', point.node)
+    body += splitter.emit_failure(point.block, "deadlock", point.node)
+    return [TransactionStep(f"{point.label}_deadlocked", (), body, point.node, is_plan_dependent=True)]
+
+
 def _scope(splitter: TransactionSplitter, point: ProgramPoint) -> TemplateScope:
     return TemplateScope(point.node, splitter.base_parts)
 
@@ -213,7 +230,8 @@ def _checked_commit(splitter: TransactionSplitter, point: ProgramPoint) -> list[
     if isolation.is_serializable:
         done = scope.statements(serializable_templates.commit_or_abort, DONE=done)
     checks = CheckQueue(splitter.references, scope).run(isolation, wait_for)
-    return scope.statements(checked_commit, CHECKS=checks, DONE=done)
+    is_victim = parse_expr(splitter.locks.victim_test, point.node, splitter.base_parts)
+    return scope.statements(checked_commit, IS_VICTIM=is_victim, CHECKS=checks, DONE=done)
 
 
 def _normal_steps(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:

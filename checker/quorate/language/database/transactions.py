@@ -60,6 +60,8 @@ def helper_methods(
     if traits.locks.has_session_locks:
         yield writer.method("_end_waits", writer.end_waits())
         yield writer.method("_end_session", writer.table_scopes[ADVISORY_TABLE].statements(shared_locks.end_session))
+    if traits.waits_for_several:
+        yield writer.scope.function(shared_locks.define_must_deadlock)
     yield writer.scope.function(
         shared_locks.define_is_deadlocked if traits.waits_for_several else templates.define_is_deadlocked
     )

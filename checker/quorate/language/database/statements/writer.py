@@ -36,7 +36,7 @@ class StatementWriter(InsertWriter):
             pc_tests.append(f"self._doing[W] == self._Place.{label}")
         if self.can_wait:
             waiting = f"self._doing[W] == self._Place.{label}_waits"
-            pc_tests.append(f"({waiting} and (self._waits[W] is None or self._is_deadlocked(W)))")
+            pc_tests.append(f"({waiting} and (self._waits[W] is None or {splitter.locks.victim_test}))")
             setup = self.fill(templates.start_or_resume, IS_WAITING=self.expr(waiting), START=setup)
         arguments = splitter.extra_args if prologue is not None else ()
         guards = [f"require_({' or '.join(pc_tests)})"]
