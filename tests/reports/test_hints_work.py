@@ -195,3 +195,27 @@ def test_hint_fixes_initial_set_of_all_nodes(load):
     assert refusal.value.diagnostics[0].hint.startswith("write init=... and assign the value in an @init method")
     start = "    @init\n    def start(self):\n        self.members = set(self.Server)\n"
     assert check(find_model(load(body.replace("set(Server)", "...") + start))).states.distinct == 4
+
+
+POLLER = """
+    Poller = Node(1)
+    events = table(Record(sent=Bool()), count=2)
+    cursor = Int(0, 2, init=0)
+
+    @transaction(p=Poller)
+    def poll(self, p):
+        for event in self.events.filter(id__gt=self.cursor):
+            self.cursor = event.id
+
+    @invariant
+    def unfinished(self):
+        return self.cursor < 2
+"""
+
+
+@pytest.mark.slow
+def test_integer_ids_let_a_cursor_hold_a_row_id(load):
+    with pytest.raises(LoadError) as refused:
+        verdict_of(load(POLLER))
+    assert all("events with id=Int(1, N) instead of count=N" in error.hint for error in refused.value.diagnostics)
+    assert check(find_model(load(POLLER.replace("count=2", "id=Int(1, 2)")))).trace is not None

@@ -408,7 +408,9 @@ class Model:
         """
         if data.keys() != self.variables.keys():
             mismatched = sorted(data.keys() ^ self.variables.keys())
-            raise UsageError(f"not a state of {type(self).__name__}: the variables differ in {', '.join(mismatched)}")
+            # Generated variables are listed only if none of the user's differ.
+            names = [name for name in mismatched if not name.startswith("_")] or mismatched
+            raise UsageError(f"not a state of {type(self).__name__}: the variables differ in {', '.join(names)}")
         values = []
         for name, kind in self.variables.items():
             try:

@@ -21,6 +21,8 @@ from quorate.language.types import (
 def hint_for_conversion(source: Type, target: Type) -> str | None:
     """Return a hint for a `source` value that is used where `target` is required, or None."""
     target = target.of if isinstance(target, OptionType) else target
+    if hint := _hint_for_row_id(source, target):
+        return hint
     match source, target:
         case LaterType(), VersionType():
             return f"declare the target as {source.describe()}"
@@ -50,6 +52,8 @@ def hint_for_comparison(left: Type, right: Type) -> str | None:
     """Return a hint for a comparison between incompatible types, or None."""
     if {type(left), type(right)} == {BoolType, IntType}:
         return "use the boolean directly, or with `not`"
+    if hint := _hint_for_row_id(left, right):
+        return hint
     version = next((kind for kind in (left, right) if isinstance(kind, VersionType)), None)
     if version is not None:
         name = version.describe()
@@ -69,6 +73,8 @@ def hint_for_comparison(left: Type, right: Type) -> str | None:
 
 def hint_for_arithmetic(kind: Type) -> str | None:
     """Return a hint for a non-integer operand of an integer operator, or None."""
+    if hint := _hint_for_row_id(kind):
+        return hint
     match kind:
         case BoolType():
             return "write int(...) to count a boolean as 0 or 1"
@@ -82,4 +88,12 @@ def hint_for_arithmetic(kind: Type) -> str | None:
             return "write .append(x) to add one element, and + between two sequences"
         case SetType():
             return "write .add(x) to add one element, and | between two sets"
+    return None
+
+
+def _hint_for_row_id(*kinds: Type) -> str | None:
+    """Return a hint if `kinds` has the id of a table declared with `count=`, and otherwise only integers."""
+    match [kind for kind in kinds if not isinstance(kind, IntType)]:
+        case [NodeType(name=str(name))] if name.endswith("_id"):
+            return f"for integer ids, declare the table {name.removesuffix('_id')} with id=Int(1, N) instead of count=N"
     return None

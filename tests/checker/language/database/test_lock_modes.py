@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate import Bool, Int, Model, OperationalError, Postgres, Record, autocommit, table, transaction
+from quorate import Bool, Int, Model, MySQL, OperationalError, Postgres, Record, autocommit, table, transaction
 
 
 def titles(model):
@@ -32,8 +32,36 @@ class Upgrade(Model):
 @pytest.mark.slow
 def test_two_holders_of_a_shared_lock_deadlock_when_both_upgrade():
     found = titles(Upgrade)
-    assert {"SELECT jobs FOR SHARE → id=1 done=False", "UPDATE jobs waits for 2 on jobs id=1"} <= found
+    assert {"SELECT jobs FOR SHARE → id=1 done=False", "UPDATE jobs waits for 2 on jobs id=1 (shared lock)"} <= found
     assert any("→ deadlock" in title for title in found)
+
+
+class Comments(Model):
+    Client = Int(1, 2)
+    posts = table(Record(open=Bool()), id=Int(1, 1))
+    comments = table(Record(post=posts), id=Client, rows=None)
+
+    @transaction(c=Client)
+    def comment(self, c):
+        self.comments.create(id=c, post=1)
+        self.posts.select_for_update().first()
+
+
+class Profiles(Model):
+    Client = Int(1, 2)
+    db = MySQL()
+    profiles = table(Record(user=Client), count=2, rows=None, unique=["user"])
+
+    @transaction(c=Client)
+    def ensure(self, c):
+        if self.profiles.select_for_update().filter(user=c).first() is None:
+            self.profiles.create(user=c)
+
+
+@pytest.mark.slow
+def test_wait_names_a_lock_that_no_statement_requested():
+    assert "SELECT posts FOR UPDATE waits for 2 on posts id=1 (foreign key lock)" in titles(Comments)
+    assert "INSERT profiles waits for 2 on profiles.user (gap lock)" in titles(Profiles)
 
 
 class Session(Model):

@@ -168,17 +168,22 @@ class BaseStatementWriter:
         )
         return heading + mode + WAIT_POLICIES[query.lock]
 
-    def wait_for(self, holder: str, row: str = "", table: str | None = None, *, others: str = "") -> list[ast.stmt]:
+    def wait_for(
+        self, holder: str, row: str = "", table: str | None = None, *, others: str = "", lock: str = ""
+    ) -> list[ast.stmt]:
         """Emit a wait for the client that the expression `holder` denotes.
 
-        The title names `row` of `table`, which defaults to the statement's. If the lock may have several holders,
-        `others` is the condition that the client `u_` is one.
+        The title names `row` of `table`, which defaults to the statement's, followed by the description `lock`. If the
+        lock may have several holders, `others` is the condition that the client `u_` is one.
         """
         words = ['"waits for"', self.splitter.clients.title_source(holder)]
         table = table or self.table.name
         if row:
             words += ['"on"', f"key={row}"] if table == ADVISORY_TABLE else [f'"on {table}"', f"id={row}"]
-        wait = self.fill(templates.wait, HOLDER=self.expr(holder), TITLE=self.emit(f"title_(self, {', '.join(words)})"))
+        title = self.emit(f"title_(self, {', '.join(words)})")
+        if lock:
+            title += self.emit(f"title_(self, {lock!r})")
+        wait = self.fill(templates.wait, HOLDER=self.expr(holder), TITLE=title)
         if not others:
             return wait
         self.splitter.waits_for_several = True

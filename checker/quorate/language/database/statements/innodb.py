@@ -56,7 +56,7 @@ class InnodbWriter(StatementWriter):
         others = f"{value} in {gaps}" if index.is_unique else f"{row} in {gaps}[{value}]"
         if index.is_nullable:
             others = f"({row} in self._{self.table.name}_nullgap_{index.column}[u_] if {value} is None else {others})"
-        return self.wait_for_holder(row, others=others)
+        return self.wait_for("holder_", others=others, lock=f"on {self.table.name}.{index.column} (gap lock)")
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""

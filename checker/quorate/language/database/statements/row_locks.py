@@ -145,8 +145,11 @@ class LockingWriter(BaseStatementWriter):
         conflicts = self.shared_conflict(row, "v_", strong)
         if not conflicts:
             return []
-        others = "" if self.table.name == ADVISORY_TABLE else self.shared_conflict(row, "u_", strong)
-        wait = self.wait_for("v_", row, others=others)
+        if self.table.name == ADVISORY_TABLE:
+            wait = self.wait_for("v_", row)
+        else:
+            lock = "(shared lock)" if self.shared_conflict(row, "v_", strong=False) else "(foreign key lock)"
+            wait = self.wait_for("v_", row, others=self.shared_conflict(row, "u_", strong), lock=lock)
         return self.fill(shared_locks.wait_for_any, CONFLICTS=self.expr(conflicts), WAIT=wait)
 
     def check_parents(self, row: str = "r_", old: str | None = "row_") -> list[ast.stmt]:
