@@ -70,6 +70,12 @@ self.winners.add(note.author)"""
     assert most_winners(load(tmp_path, body)) == 2
 
 
+def test_untaken_negative_branch_is_titled_without_double_negation(tmp_path):
+    model = load(tmp_path, "empty = post.likes == 0\nif not empty:\n    self.winners.add(c)")
+    state = model.successors(model.initial_states()[0])[0].state
+    assert "empty" in {step.title for step in model.successors(state)}
+
+
 HINTS = {
     "post.notes.delete()": "self.notes.filter(post=post)",
     "post.note_set.create(author=c)": "self.notes.create(post=post, ...)",

@@ -145,7 +145,12 @@ class TransactionMethod:
 
         if isinstance(node, ast.If):
             arms = [[stmt for inner in arm for stmt in self.add_titles(inner)] for arm in (node.body, node.orelse)]
-            otherwise = arms[1] or emit_title(ast.UnaryOp(ast.Not(), node.test))
+            match node.test:
+                case ast.UnaryOp(ast.Not(), negated):
+                    pass
+                case test:
+                    negated = ast.UnaryOp(ast.Not(), test)
+            otherwise = arms[1] or emit_title(negated)
             return [ast.copy_location(ast.If(node.test, arms[0], otherwise), node)]
         return [*emit_title(node), node]
 
