@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import re
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import replace
 from types import FunctionType
 from typing import Any
@@ -17,6 +19,7 @@ from quorate.language.database.declarations import Database, DatabaseTable, Post
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.frontend.helper_inlining import InlinedAttributes, overrides_inlined
 from quorate.language.database.frontend.non_transactional_access import check_helper_calls, check_table_access
+from quorate.language.database.frontend.row_saves import deleted_tables, expand_saves
 from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
@@ -175,22 +178,32 @@ class _DatabaseBuilder:
 
     def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:
         """Return the steps of all transactions. Raises LoadError with all diagnostics."""
-        steps, diagnostics = [], list[Diagnostic]()
+        splitters, diagnostics = list[TransactionSplitter](), list[Diagnostic]()
         for name, method in self.schema.transactions.items():
-            try:
+            with self._collecting(diagnostics, name):
                 splitter = TransactionSplitter(
                     self.model, name, method, self.schema.tables, self.schema.db, self.clients
                 )
                 diagnostics += [problem.diagnostic for problem in splitter.normalizer.errors]
-                if not splitter.normalizer.errors:
-                    steps += [(splitter, step) for step in generate_steps(splitter)]
-            except TransformError as problem:
-                diagnostics.append(problem.diagnostic)
-            except DeclarationError as error:
-                # The isolation level belongs to a different database system.
-                raise error_at(self.model, error.code, str(error), name, error.hint or "") from None
+                splitters += [] if splitter.normalizer.errors else [splitter]
+        steps, deleted = [], {table for splitter in splitters for table in deleted_tables(splitter)}
+        for splitter in splitters:
+            with self._collecting(diagnostics, splitter.name):
+                expand_saves(splitter, deleted)
+                steps += [(splitter, step) for step in generate_steps(splitter)]
         _check_and_lower(self.model, self.schema.tables, diagnostics)
         return steps
+
+    @contextlib.contextmanager
+    def _collecting(self, diagnostics: list[Diagnostic], method: str) -> Iterator[None]:
+        """Append the error in a method to `diagnostics`, so that it does not hide those of other methods."""
+        try:
+            yield
+        except TransformError as problem:
+            diagnostics.append(problem.diagnostic)
+        except DeclarationError as error:
+            # The isolation level belongs to a different database system.
+            raise error_at(self.model, error.code, str(error), method, error.hint or "") from None
 
     def _add_action(self, splitter: TransactionSplitter, step: TransactionStep) -> None:
         types = {**splitter.method.arguments, "done": Bool()}

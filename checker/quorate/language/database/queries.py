@@ -61,7 +61,7 @@ class TableQuery:
     a row method such as `save()` was called, if any. `strength` is the row lock mode: FOR UPDATE, FOR NO KEY UPDATE or
     FOR SHARE. `session` marks a statement that acquires or releases a session-level advisory lock. `switches` holds
     the lock options whose values are known only at run time, and `matches_many` marks a `get` that is not by a key.
-    Normalization removes both.
+    Normalization removes both. `bounds` holds the ordering lookups, such as `n__lt`, whose values may be None.
     """
 
     table: str
@@ -76,6 +76,7 @@ class TableQuery:
     session: Literal["", "lock", "unlock"] = ""
     switches: tuple[ast.keyword, ...] = ()
     matches_many: bool = False
+    bounds: tuple[tuple[str, ast.expr], ...] = ()
 
     @property
     def is_read_only(self) -> bool:

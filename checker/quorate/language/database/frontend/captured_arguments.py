@@ -4,21 +4,38 @@ from __future__ import annotations
 
 import ast
 import copy
+import inspect
+from collections.abc import Iterator
 from dataclasses import replace
+from types import FunctionType
 from typing import Any
 
 from quorate.language.collections import Map
 from quorate.language.database.conditions import reads_row
+from quorate.language.database.frontend import templates
 from quorate.language.database.frontend.live_locals import LocalPromoted, TransactionMethod
+from quorate.language.database.frontend.method_scope import visible_names
 from quorate.language.database.queries import LiveLocal, TableQuery
 from quorate.language.declarations import Declaration
+from quorate.language.source.parse_cache import referenced_names
+from quorate.language.transform.errors import TransformError
+from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import UNSET
+
+
+def check_arguments(method: TransactionMethod, query: TableQuery, node: ast.stmt) -> list[ast.stmt]:
+    """Return the code that fails the step if Django would reject an argument, as in `n__lt=None`."""
+    code: list[ast.stmt] = []
+    for lookup, value in query.bounds:
+        message = parse_expr(repr(f"{lookup}= is None, for which Django raises ValueError"), node)
+        code += method.fill(templates.check_not_none, node, VALUE=method.lower_locals(value), MESSAGE=message)
+    return code
 
 
 def capture_arguments(method: TransactionMethod, query: TableQuery) -> tuple[TableQuery, list[ast.stmt]]:
     """Return a query that reads locals instead of state variables, and the code that sets them when it starts.
 
-    Raises LocalPromoted if that needs another live local.
+    Raises LocalPromoted if that needs another live local, and TransformError if a helper reads the state.
     """
     capturer = _Capturer(method)
     where, key = (node and capturer.visit(copy.deepcopy(node)) for node in (query.where, query.key))
@@ -37,8 +54,49 @@ class _Capturer(ast.NodeTransformer):
             self.method.promote(node.id)
         return node
 
+    def visit_Call(self, node: ast.Call) -> ast.AST:
+        if any(
+            ast.unparse(value) == self.method.self_name for value in (*node.args, *(k.value for k in node.keywords))
+        ):
+            raise self._reread_error(node.func, "the state")
+        return self.generic_visit(node)
+
+    def _check_helper(self, node: ast.expr) -> None:
+        """Raise TransformError if `node` names a helper that may read a state variable, which cannot be captured."""
+        scope = self.method.scope
+        match node:
+            case ast.Attribute(ast.Name(scope.self_name) | ast.Call(ast.Name("super")), name):
+                members = [vars(base).get(name) for base in scope.owner.__mro__]
+            case _:
+                return
+        if isinstance(node.value, ast.Name):
+            members = [inspect.getattr_static(scope.owner, name, None)]
+        if read := min(self._state_read_by(members), default=None):
+            raise self._reread_error(node, read)
+
+    def _state_read_by(self, members: list[Any]) -> Iterator[str]:
+        """Yield the state variables that some methods or properties may read, directly or through other functions."""
+        scope, seen = self.method.scope, set[FunctionType]()
+        while members:
+            member = members.pop()
+            function = member.fget if isinstance(member, property) else member
+            if not isinstance(function, FunctionType) or function in seen:
+                continue
+            seen.add(function)
+            for name in referenced_names(function.__code__):
+                members += [visible_names(function).get(name), *(vars(base).get(name) for base in scope.owner.__mro__)]
+                if name in self.method.tables or self._is_variable(name):
+                    yield name
+
+    def _reread_error(self, helper: ast.expr, read: str) -> TransformError:
+        name = ast.unparse(helper).rpartition(".")[2]
+        message = f"{name} reads {read}, which may change while this statement waits for a lock"
+        hint = "assign its result to a local first, as in value: Int(0, 9) = ..., and pass that"
+        return self.method.parser.error("Q706", message, helper, hint)
+
     def visit_Attribute(self, node: ast.Attribute | ast.Subscript) -> Any:
         method = self.method
+        self._check_helper(node)
         kind = method.scope.declaration(node)
         if not isinstance(kind, Declaration) or not self._is_state(node) or not self._has_fixed_keys(node):
             return self.generic_visit(node)
@@ -70,5 +128,8 @@ class _Capturer(ast.NodeTransformer):
         """Return True if an attribute or subscript chain starts at a state variable rather than at a type."""
         while isinstance(node, ast.Attribute | ast.Subscript) and not isinstance(node.value, ast.Name):
             node = node.value
-        declared = getattr(self.method.scope.owner, getattr(node, "attr", ""), None)
+        return self._is_variable(getattr(node, "attr", ""))
+
+    def _is_variable(self, name: str) -> bool:
+        declared = getattr(self.method.scope.owner, name, None)
         return isinstance(declared, Map) or (isinstance(declared, Declaration) and declared.init is not UNSET)

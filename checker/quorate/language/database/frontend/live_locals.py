@@ -18,6 +18,7 @@ from quorate.language.database.frontend.normalize import QueryNormalizer
 from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.database.queries import LiveLocal
 from quorate.language.source.parse_cache import find_function_def
+from quorate.language.transform import substitution
 from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import Part, parse_expr, parse_statements
 
@@ -158,7 +159,7 @@ class TransactionMethod:
         """Parse a source template into statements, with `W` bound to the client."""
         return parse_statements(text, where, self.base_parts | parts)
 
-    def fill(self, code: Template, where: ast.AST, /, **parts: Part | str) -> list[ast.stmt]:
+    def fill(self, code: Template, where: ast.AST, /, **parts: substitution.Part) -> list[ast.stmt]:
         """Instantiate a template, with `W` bound to the client."""
         return TemplateScope(where, self.base_parts).statements(code, **parts)
 

@@ -6,7 +6,7 @@ import ast
 import copy
 import enum
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -23,6 +23,8 @@ from quorate.language.database.queries import (
 from quorate.language.declarations import Int, Members, Option
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr
+
+ORDERING_LOOKUPS = ("gt", "gte", "lt", "lte")
 
 
 @dataclass
@@ -78,7 +80,7 @@ class OperandParser:
             if not isinstance(is_null, int):
                 raise self.error("Q705", f"{name}= must be a Boolean", node, "write True or False")
             operator, node = ("" if is_null else "ne"), ast.copy_location(ast.Constant(None), node)
-        if operator in ("gt", "gte", "lt", "lte"):
+        if operator in ORDERING_LOOKUPS:
             table.order_ids(column)
         if operator == "in":
             value = self._parse_python_value(table, column, node)
@@ -91,6 +93,19 @@ class OperandParser:
             value = self._parse_sql_value(table, column, node)
         is_nullable = functools.partial(self._is_nullable, table)
         return conditions.compare(operand, LOOKUPS[operator], value, is_nullable, is_negated=is_negated)
+
+    def _nullable_bounds(self, table: DatabaseTable, lookups: Mapping[str, ast.expr]) -> Iterator[tuple[str, ast.expr]]:
+        """Yield the ordering lookups whose value may be None, which Django rejects. Raises TransformError if it is."""
+        for name, node in lookups.items():
+            column, _, operator = name.partition("__")
+            if operator not in ORDERING_LOOKUPS or any(map(_is_column_call, ast.walk(node))):
+                continue
+            value = self.lower_operand(table, column, node)
+            if conditions.is_null(value):
+                hint = f"write {column}__isnull=True to select the rows where it is NULL"
+                raise self.error("Q705", f"{name}= cannot be None: Django raises ValueError", node, hint)
+            if self._is_nullable(table, value):
+                yield name, value
 
     def fixes_key(self, table: DatabaseTable, where: ast.expr | None) -> bool:
         """Return True if at most one row can satisfy a condition, because it fixes the id or a unique key."""

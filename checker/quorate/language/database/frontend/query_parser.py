@@ -150,6 +150,8 @@ class QueryParser(OperandParser):
         kwargs = self.keywords(name, call)
         if name in WRITE_METHODS:
             query = self._without_lock(query, name, call)
+        if name in ("filter", "exclude", "get"):
+            query = replace(query, bounds=(*query.bounds, *self._nullable_bounds(table, kwargs)))
         match name:
             case "all":
                 return query

@@ -27,6 +27,7 @@ FAILURES = {
     "serialize": (("OperationalError", "DatabaseError", "Exception"), "could not serialize"),
     "busy": (("OperationalError", "DatabaseError", "Exception"), "database is locked"),
     "lost": (("OperationalError", "DatabaseError", "Exception"), "connection lost"),
+    "unsaved": (("DatabaseError", "Exception"), "save() found no row"),
     "missing": (("DoesNotExist", "Exception"), "no row"),
 }
 """For each way a statement can fail: the exception classes it matches (from Django and psycopg), and its trace text."""

@@ -52,6 +52,12 @@ def store_row(ROWS: Any, r_: Any) -> None:
 
 
 @template
+def check_not_none(VALUE: Any, MESSAGE: Any) -> None:
+    """Fail the step if an argument of its statement is None."""
+    assert VALUE != None, MESSAGE  # noqa: E711 - unlike `is`, this compiles for every type
+
+
+@template
 def go_to(self: Any, W: Any) -> None:
     """End the step, and continue at the program point LABEL."""
     self._doing[W] = self._Place.LABEL

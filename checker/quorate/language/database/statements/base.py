@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from quorate.language.database import serializable, serializable_templates, shared_locks
-from quorate.language.database.frontend.captured_arguments import capture_arguments
+from quorate.language.database.frontend.captured_arguments import capture_arguments, check_arguments
 from quorate.language.database.frontend.split_transaction import CONSTRAINT_FAILURES, TransactionSplitter
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
@@ -47,9 +47,10 @@ class BaseStatementWriter:
             self.target = query.row
         self.result = splitter.state_var(self.target) if self.target else ""
         self.can_wait = self.needs_write_lock or (not query.is_read_only and query.lock in (None, "wait", "share"))
-        self.captures: list[ast.stmt] = []
+        self.captures = check_arguments(splitter, query, point.node)
         if self.can_wait:
-            query, self.captures = capture_arguments(splitter, query)
+            query, captures = capture_arguments(splitter, query)
+            self.captures += captures
             self.query = query
         self.can_wait &= query.session != "unlock"
         self.is_shared = query.lock == "share" or (query.lock is not None and query.strength == "share")
