@@ -13,13 +13,13 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from random_transactions import COLUMNS, NO_ROW, Program, Row, encode_row, generate, literal
+from random_transactions import COLUMNS, NO_ROW, Program, Row, Statement, encode_row, generate, literal
 from server_drivers import OBSERVER, Driver, Response
 
 from quorate.data.errors import QuorateError
 from quorate.language.database.frontend.split_transaction import FAILURES
 
-ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize")
+ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize", "unsaved")
 UNOBSERVABLE = ("BEGIN", "SAVEPOINT", "RELEASE")
 COMMITTED_ROWS = "SELECT 0, t.* FROM t UNION ALL SELECT 1, parts.* FROM parts ORDER BY 1, 2"
 
@@ -177,6 +177,10 @@ class ServerRunner:
         if response.error:
             self.log.append(f"    p{client} fails: {response.error}")
             self._handle_error(client, response.error)
+        elif statement.if_no_row == "unsaved" and not response.changed:
+            self._handle_error(client, "unsaved")
+        elif statement.if_no_row and not response.changed:
+            self.remaining[client].insert(0, Statement(statement.if_no_row, source=statement.source))
         elif statement.result:
             if statement.result == "row":
                 self.rows[client, statement.target] = rows[0] if rows else None

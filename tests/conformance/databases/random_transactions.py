@@ -77,6 +77,8 @@ class Statement:
     result: str = ""
     target: str = ""
     source: str = ""
+    if_no_row: str = ""
+    """What Django does if the UPDATE of a `save()` matches no row: an INSERT, or the error "unsaved"."""
 
 
 @dataclass
@@ -426,10 +428,13 @@ class _Generator:
             case "save":
                 self.emit(f"{name}.{second} = {value}")
                 sql = f"UPDATE {table} SET {first} = {{1}}, {second} = {literal(value)} WHERE id = {{0}}"
-                self.add(f"{name}.save()", sql, source=name)
+                insert = f"INSERT INTO {table} VALUES ({{0}}, {{1}}, {literal(value)})"
+                self.statements.append(Statement(sql, source=name, if_no_row=insert))
+                self.emit(f"{name}.save()")
             case "save_fields":
                 sql = f"UPDATE {table} SET {first} = {{1}} WHERE id = {{0}}"
-                self.add(f'{name}.save(update_fields=["{first}"])', sql, source=name)
+                self.statements.append(Statement(sql, source=name, if_no_row="unsaved"))
+                self.emit(f'{name}.save(update_fields=["{first}"])')
             case "update":
                 sql = f"UPDATE {table} SET {second} = {literal(value)} WHERE id = {{0}}"
                 self.add(f"{name}.update({second}={value})", sql, source=name)

@@ -55,9 +55,7 @@ class _Capturer(ast.NodeTransformer):
         return node
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
-        if any(
-            ast.unparse(value) == self.method.self_name for value in (*node.args, *(k.value for k in node.keywords))
-        ):
+        if self.method.self_name in map(ast.unparse, [*node.args, *(keyword.value for keyword in node.keywords)]):
             raise self._reread_error(node.func, "the state")
         return self.generic_visit(node)
 
@@ -65,12 +63,12 @@ class _Capturer(ast.NodeTransformer):
         """Raise TransformError if `node` names a helper that may read a state variable, which cannot be captured."""
         scope = self.method.scope
         match node:
-            case ast.Attribute(ast.Name(scope.self_name) | ast.Call(ast.Name("super")), name):
+            case ast.Attribute(ast.Name(scope.self_name), name):
+                members = [inspect.getattr_static(scope.owner, name, None)]
+            case ast.Attribute(ast.Call(ast.Name("super")), name):
                 members = [vars(base).get(name) for base in scope.owner.__mro__]
             case _:
                 return
-        if isinstance(node.value, ast.Name):
-            members = [inspect.getattr_static(scope.owner, name, None)]
         if read := min(self._state_read_by(members), default=None):
             raise self._reread_error(node, read)
 
