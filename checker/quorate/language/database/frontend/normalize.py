@@ -119,7 +119,8 @@ class QueryNormalizer:
         fetch, rows = self.results.fetch_rows(node.value, target)
         parts: dict[str, Part] = {"self": self.self_name, "TABLE": query.table, "ROWS": ast.unparse(rows)}
         scope = TemplateScope(node, parts)
-        store = scope.statements(templates.store_row, NAME=target) if target else [ast.copy_location(ast.Pass(), node)]
+        discard: list[ast.stmt] = [ast.copy_location(ast.Pass(), node)]
+        store = scope.statements(templates.store_row, NAME=target) if target else discard
         return [fetch, *scope.statements(templates.only_row, STORE=store)]
 
     def inline(self, call: ast.Call, result: str | None) -> list[ast.stmt]:
