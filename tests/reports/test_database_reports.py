@@ -7,6 +7,9 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+from quorate_reports.commands.explore.page import render_state_page
+from quorate_reports.html.interactive_walk import ModelExplorer
 
 pytestmark = pytest.mark.slow
 
@@ -77,12 +80,27 @@ class Overflows(Switch):
         row.update(n=row.n + 1)
 
 
+class Counts(Switch):
+    def switch(self, c):
+        self.rows.update(n=self.rows.count())
+
+
+class Misspelled(Switch):
+    def switch(self, c):
+        row = self.rows.first()
+        self.failed = row.m == 1
+
+
 class Starves(Switch):
     @eventually
     def switched(self):
         return self.rows.filter(n=1).exists()
 """
-GENERATED_NAME = re.compile(r"(?<![\w-])_(Client|Place|doing|waits|rows_|switch_)|switch_(step|commit|update|select)")
+GENERATED_NAME = re.compile(
+    r"(?<![\w-])_(Client|Place|doing|waits|rows_|switch_)|(switch|wards)_(step|commit|update|select)|(answer|argument)\d"
+)
+EMBEDDED_TRACE = re.compile(r'<script type="application/json" id="traces">.*?</script>', re.DOTALL)
+"""The trace files inside an HTML report, which keep all variables so that they can be replayed."""
 
 
 @pytest.fixture(autouse=True)
@@ -145,14 +163,72 @@ def test_passing_verdict_lists_uncaught_errors(quorate, options):
         ("show", "db.py:Switch"),
         ("receipt", "db.py:Switch"),
         ("prove", "db.py:Switch"),
+        ("check", "db.py:Counts", "--show-layout", "--coverage", "--report", "report.html"),
+        ("check", "db.py:Violated", "--report", "report.html", "--format", "junit"),
+        ("check", "db.py:Misspelled"),
+        ("check", "db.py:Switch", "--along", "swatch"),
+        ("simulate", "db.py:Violated", "--seed", "1", "-v"),
+        ("show", "db.py:Switch", "--format", "svg"),
+        ("show", "db.py:Switch", "--format", "dot"),
+        ("diff", "db.py:Switch", "edited.py:Switch"),
+        ("mutate", "db.py:Switch", "--at-most", "2", "--workers", "1"),
     ],
     ids=" ".join,
 )
 def test_reports_and_diagrams_have_no_generated_name(quorate, command):
+    Path("edited.py").write_text(MODELS.replace("row.update(n=1)", "row.update(n=0)"))
     run = quorate(*command)
-    assert run.out
-    pictures = [path.read_text() for suffix in ("svg", "dot") for path in Path().rglob(f"*.{suffix}")]
-    assert [match[0] for text in (run.out, run.err, *pictures) for match in GENERATED_NAME.finditer(text)] == []
+    assert run.code not in (Exit.USAGE, Exit.INTERNAL), run.err
+    assert generated_names(run.out, run.err) == []
+
+
+def generated_names(*outputs):
+    """Return the generated names in some outputs, and in the diagrams and pages that have been saved."""
+    assert any(outputs)
+    files = [path.read_text() for suffix in ("svg", "dot", "html") for path in Path().rglob(f"*.{suffix}")]
+    return [match[0] for text in (*outputs, *files) for match in GENERATED_NAME.finditer(EMBEDDED_TRACE.sub("", text))]
+
+
+def test_views_of_a_trace_have_no_generated_name(quorate):
+    quorate("check", "db.py:Violated")
+    views = [("--full",), ("--as", "sequence"), ("--why", "switch", "--at", "1")]
+    views += [("--format", name) for name in ("mermaid", "dot", "svg", "sql")]
+    for options in views:
+        run = quorate("show", "--model", "db.py:Violated", *options)
+        assert run.code not in (Exit.USAGE, Exit.PARAMETER, Exit.INTERNAL), run.err
+        assert generated_names(run.out, run.err) == []
+    for options in [("--only", "unknown"), ("--eval", "m.unknown")]:
+        assert generated_names(quorate("show", "--model", "db.py:Violated", *options).err) == []
+
+
+def test_why_takes_the_name_of_a_transaction(quorate):
+    quorate("check", "db.py:Opposite", "--deadlock")
+    outputs = [quorate("show", "--model", "db.py:Opposite", "--why", "downwards", "--at", at).out for at in "03"]
+    assert "line 17 in downwards(p=right)  is enabled" in outputs[0]
+    assert "line 18 in downwards(p=right)  is not enabled" in outputs[1]
+    assert "waits for a lock" in outputs[1]
+
+
+def test_explorer_has_no_generated_name():
+    explorer = ModelExplorer(find_model("db.py:Switch")())
+    assert generated_names(*(render_state_page(explorer, (0,) * length, "", None) for length in (1, 2, 3, 4))) == []
+
+
+def test_baseline_differences_have_no_generated_name(quorate):
+    Path("quorate.toml").write_text('[[check]]\nmodel = "db.py:Switch"\n')
+    quorate("test", "--update")
+    Path("db.py").write_text(MODELS.replace("row.update(n=1)", "row.delete()"))
+    run = quorate("test")
+    assert "UPDATE in switch was removed" in run.out
+    assert generated_names(run.out, run.err) == []
+
+
+def test_deadlock_of_a_model_without_properties_suggests_no_invariant(quorate):
+    Path("bare.py").write_text(MODELS.replace("@invariant", ""))
+    assert "Add an invariant" in quorate("check", "bare.py:Opposite").out
+    run = quorate("check", "bare.py:Opposite", "--deadlock")
+    assert run.code == Exit.DEADLOCK
+    assert "Add an invariant" not in run.out
 
 
 @pytest.mark.parametrize("edit", [("row.update(n=1)", "pass"), ("select_for_update().first()", "first()")])

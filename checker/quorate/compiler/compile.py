@@ -17,6 +17,7 @@ from quorate.compiler.refinement_mapping import mapping_errors
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.language.actions import Action
+from quorate.language.generated_steps import type_label
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.property_templates import TemplateProperty
@@ -58,7 +59,8 @@ class ModelCompiler:
         if errors:
             count = len(errors)
             errors |= dict.fromkeys(missing_init_warnings(model))
-            ordered = sorted(errors, key=source_order)
+            labeled = (replace(error, message=type_label(model, error.message)) for error in errors)
+            ordered = sorted(labeled, key=source_order)
             raise LoadError(
                 f"{type(model).__name__} has {count} error{'s' if count > 1 else ''}", diagnostics=tuple(ordered)
             )

@@ -19,7 +19,9 @@ from quorate.execution.partial_state_match import mismatched_names
 from quorate.execution.step_patterns import parse_step_patterns, resolve_step
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.display_hints import recorded_step_title
+from quorate.language.generated_steps import client_positions, step_label, step_labels, transaction_of
 from quorate.language.model import Model, as_model_instance, iter_initial_states
+from quorate.language.parsing.steps import ParsedCall
 from quorate.language.processes.declarations import Process
 from quorate.language.runtime_errors import exception_span, fault_from_exception
 from quorate.language.source.parse_cache import parse_file
@@ -77,13 +79,43 @@ def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
     """Attempt every step from `state` that matches `step`, a pattern such as `on_vote(s1)` or `take(c=c2)`.
 
     Arguments are positional or named, written as reports print them; omitted ones and `...` match any value. Raises
-    ParameterError if `model` has no such action, or if no choice of arguments matches.
+    ParameterError if `model` has no such action, or if no choice of arguments matches. The name of a database
+    transaction denotes each client's next step in it.
     """
     model = as_model_instance(model)
     steps = parse_step_patterns(step)
     if len(steps) != 1:
         raise ParameterError(f"{step} is not a single step", hint="write one step as traces print it: take(c=c1)")
-    action, pattern = resolve_step(model, steps[0])
+    if names := [name for name in step_labels(model) if transaction_of(model, name) == steps[0].name]:
+        return _attempt_transaction(model, state, steps[0], names)
+    return _attempt_matching(model, state, steps[0])
+
+
+def _attempt_transaction(model: Model, state: State, call: ParsedCall, names: list[str]) -> list[Attempt]:
+    """Attempt the next step of the transaction `call` for each matching client. `names` lists its steps in order."""
+    starts = _attempt_matching(model, state, dataclasses.replace(call, name=names[0]))
+    positions = {show_value(client): position for client, position in client_positions(model, state).items()}
+    attempts = []
+    for client in dict.fromkeys(attempt.arguments[0] for attempt in starts):
+        position = positions[client[1]]
+        name = position.removesuffix("_waits")
+        if position == "idle":
+            own = [attempt for attempt in starts if attempt.arguments[0] == client]
+        elif name in names:
+            own = [step for step in _attempt_matching(model, state, ParsedCall(name)) if step.arguments[0] == client]
+            # A resumed step is enabled only for the arguments that the transaction started with.
+            enabled = [step for step in own if step.state is not None or step.fault is not None or step.cut]
+            waits = Reason("it waits for a lock that another client holds")
+            own = enabled or [dataclasses.replace(own[0], blocked=waits) if name != position else own[0]]
+        else:
+            busy = Reason(f"{client[1]} is running {transaction_of(model, name)}")
+            own = [Attempt(call.name, (client,), blocked=busy)]
+        attempts += [dataclasses.replace(attempt, action=step_label(model, attempt.action)) for attempt in own]
+    return attempts
+
+
+def _attempt_matching(model: Model, state: State, step: ParsedCall) -> list[Attempt]:
+    action, pattern = resolve_step(model, step)
     attempts, seen = [], []
     for arguments, before in model.choices(action, state):
         seen.append(f"{action.name}({', '.join(f'{key}={show_value(value)}' for key, value in arguments.items())})")

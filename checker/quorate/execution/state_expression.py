@@ -20,6 +20,7 @@ from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
 from quorate.host.digest import digest
+from quorate.language.generated_steps import declared_variables
 from quorate.language.model import Model
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.source.parse_cache import register_source
@@ -140,7 +141,7 @@ class StateExpression:
             hint = diagnostic.hint
             if diagnostic.code == "Q203" and not (hint or "").startswith("did you mean"):
                 # The usual hint suggests declaring the variable, which does not help in an ad hoc expression.
-                hint = f"the variables of the model are {', '.join(self.model.variables)}"
+                hint = f"the variables of the model are {', '.join(declared_variables(self.model))}"
             raise self._usage_error(diagnostic.message, hint)
 
     def _usage_error(self, reason: str, hint: str | None) -> UsageError:

@@ -8,6 +8,7 @@ from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.trace import Data
 from quorate.execution.explain_property import show_value
 from quorate.language.actions import Action
+from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model
 from quorate.language.parsing.steps import ParsedCall, parse_printed_steps
 from quorate.language.parsing.values import CoercionError, coerce_value
@@ -35,7 +36,11 @@ def resolve_step(model: Model, step: ParsedCall) -> tuple[Action, dict[str, Data
     """
     actions = {action.name: action for action in model.actions if action.kind != "init"}
     if step.name not in actions:
-        hint = did_you_mean(step.name, actions) or f"its actions are {', '.join(sorted(actions))}"
+        labels = step_labels(model)
+        names = [f"{name} ({labels[name]})" for name in labels if transaction_of(model, name) == step.name]
+        known = sorted({transaction_of(model, name) or name for name in actions})
+        hint = did_you_mean(step.name, known) or f"its actions are {', '.join(known)}"
+        hint = f"it is a transaction, so name one of its steps: {', '.join(names)}" if names else hint
         raise ParameterError(f"{type(model).__name__} has no action {step.name}", hint=hint)
     action = actions[step.name]
     kinds, fields = action.arg_types, {} if action.message is None else action.message.fields

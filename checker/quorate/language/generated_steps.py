@@ -5,6 +5,7 @@ This module does not import the database package, which most models never load.
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from quorate.data.errors import join_names
@@ -41,8 +42,40 @@ def variable_label(model: Any, name: str) -> str:
         return "the position in each transaction"
     owner = max((method for method in methods if method and name.startswith(f"_{method}_")), key=len, default=None)
     if owner is not None:
-        return f"{name.removeprefix(f'_{owner}_').strip('_')} in {owner}"
+        local = name.removeprefix(f"_{owner}_")
+        if temporary := re.fullmatch(r"(answer|argument)(\d+)_", local):
+            local = f"query {'result' if temporary[1] == 'answer' else 'argument'} {temporary[2]}"
+        return f"{local.strip('_').replace('_is_deleted', ' is deleted')} in {owner}"
     return f"server state ({name.replace('_', ' ').strip()})"
+
+
+def declared_variables(model: Any) -> list[str]:
+    """Return the names of a model's variables, without those that the database generated."""
+    return [name for name in model.variables if variable_label(model, name) == name]
+
+
+def type_label(model: Any, text: str) -> str:
+    """Return a text with words in place of the names of the types that the database generated."""
+    if not step_labels(model):
+        return text
+    words = {"seen_row": "row", "kept": "saved change", "asked": "lock request"}
+    tables = "|".join(name for name in model.variables if hasattr(type(model), f"_{name}_seen_row"))
+    generated = rf"\b_({tables})_(seen_row|row|change|version|kept|asked)\b"
+    text = re.sub(generated, lambda name: f"{name[1]} {words.get(name[2], name[2])}", text)
+    return re.sub(r"\b_(Place|Client)\b", lambda name: "position" if name[1] == "Place" else "client", text)
+
+
+def removed_step_label(action: str) -> str:
+    """Return the name that reports use for an action that a model with transactions no longer has."""
+    verbs = "begin|step|turn|commit|select_for_update|select|insert|update|delete|advisory_lock"
+    step = re.fullmatch(rf"(\w+?)_({verbs})\d*(_lost|_aborted|_reordered)?", action)
+    return action if step is None else f"{step[2].replace('_', ' ').upper()} in {step[1]}"
+
+
+def client_positions(model: Any, state: Any) -> dict[Any, str]:
+    """Return each client's position: "idle", or the name of its next step, followed by `_waits` if it has started."""
+    is_numbered = len(model._client_types) > 1
+    return {model._who(client) if is_numbered else client: place.name for client, place in state["_doing"].items()}
 
 
 def _has_no_wait_cycle(self: Any) -> bool:

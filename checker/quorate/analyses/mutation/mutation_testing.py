@@ -154,7 +154,7 @@ class _MutationBaseline:
         if isinstance(verdict, Violated):
             fault = verdict.trace.fault
             reason = verdict.trace.property or verdict.trace.kind
-            return "killed", reason if fault is None else f"{fault.action}: {fault.kind}"
+            return "killed", reason if fault is None else f"{fault.transaction or fault.action}: {fault.kind}"
         if isinstance(verdict, Inconclusive):
             return "unknown", verdict.reason
         if exit_code(verdict) != 0:

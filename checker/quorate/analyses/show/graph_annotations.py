@@ -96,7 +96,7 @@ class GraphAnnotations:
             edge = self.space.edges[index]
             if edge.step.action == wanted.action and step_arguments(edge) == wanted.arguments:
                 return index
-        message = f"step {position} of the trace ({wanted.action}) is not a step of the model"
+        message = f"step {position} of the trace ({wanted.title or wanted.action}) is not a step of the model"
         raise UsageError(message, hint="if the model has changed, run `quorate check` for a new counterexample")
 
 

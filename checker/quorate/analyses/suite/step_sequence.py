@@ -78,7 +78,7 @@ def follow_sequence(
     witnesses = [item.witness for item in result.properties if item.witness is not None]
     stopped = verdict if isinstance(verdict, Inconclusive) else None
     if isinstance(verdict, Violated) and verdict.trace.fault is not None:
-        stopped = Inconclusive(StoppedAtFault(verdict.trace.fault.action))
+        stopped = Inconclusive(StoppedAtFault(verdict.trace.fault.transaction or verdict.trace.fault.action))
     blocked = texts[len(witnesses)]
     attempt = None if stopped is not None else _blocked_attempt(model, scenario, witnesses, blocked)
     return SequenceResult(len(texts), len(witnesses), None, blocked, attempt, stopped)

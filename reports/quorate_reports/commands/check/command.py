@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any, assert_never
 from quorate.data.errors import Exit, QuorateError, UsageError
 from quorate.data.reasons.advice import ExpectedViolationMissed, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
-from quorate.data.verdict import Inconclusive, exit_code, worst_verdict
+from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
+from quorate.language.generated_steps import declared_variables
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import shell_command
@@ -118,7 +119,7 @@ class CheckCommand:
             write_headline(self.page, run.result)
             write_notes(self.page, run.notes)
             return run.result.exit_code
-        notes = [*run.notes, *_no_property_notes(run.instance)]
+        notes = [*run.notes, *_no_property_notes(run)]
         if self.options.verbose:
             from quorate_reports.text.details import write_details
 
@@ -134,7 +135,7 @@ class CheckCommand:
         if heading and (check.layout is not None or self.options.coverage):
             self.page.line((heading, BOLD))
         if check.layout is not None:
-            write_layout(self.page, check.layout)
+            write_layout(self.page, check.layout, check.instance)
             self.page.blank()
         if self.options.coverage:
             from quorate_reports.text.coverage import write_annotated_source
@@ -204,9 +205,11 @@ class CheckCommand:
         self.page.verbatim(json.dumps(data, indent=2))
 
 
-def _no_property_notes(model: Model) -> list[SuggestInvariant]:
-    """Return a note with an example property if the model declares none."""
-    return [] if model.model_properties() else [SuggestInvariant(next(iter(model.variables)))]
+def _no_property_notes(run: CheckRun) -> list[SuggestInvariant]:
+    """Return a note with an example property if the model declares none, unless the check found a violation."""
+    if run.instance.model_properties() or isinstance(run.result.verdict, Violated):
+        return []
+    return [SuggestInvariant(name) for name in declared_variables(run.instance)[:1]]
 
 
 def _check_run_to_data(check: CheckRun) -> dict[str, Any]:

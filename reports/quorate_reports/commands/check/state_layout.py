@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from quorate.language.generated_steps import type_label, variable_label
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
-    from quorate import LayoutReport
+    from quorate import LayoutReport, Model
 
 
 def layout_to_data(layout: LayoutReport) -> dict[str, Any]:
@@ -30,11 +31,17 @@ def layout_to_data(layout: LayoutReport) -> dict[str, Any]:
     }
 
 
-def write_layout(page: TextPage, layout: LayoutReport) -> None:
+def write_layout(page: TextPage, layout: LayoutReport, model: Model) -> None:
     used = sum(field.bits for field in layout.fields)
     page.line(f"a state takes {pluralize(layout.words, 'word')} of 64 bits, of which {pluralize(used, 'bit')} are used")
     rows: list[list[Segment]] = [
-        [f"{field.word}", f"{field.offset}", f"{field.bits}", field.name, printable(field.type_text)]
+        [
+            f"{field.word}",
+            f"{field.offset}",
+            f"{field.bits}",
+            variable_label(model, field.name),
+            printable(type_label(model, field.type_text)),
+        ]
         for field in layout.fields
     ]
     page.table(["word", "offset", "bits", "field", "type"], rows, indent=2, align="rrrll")

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import NOTHING_CHECKED
+from quorate.language.generated_steps import step_label
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
@@ -53,35 +54,36 @@ class DiffReportWriter:
         self.page.line(("new ", DIM), printable(self.options.new))
         self.page.blank()
         write_details()
-        self._write_summary(diff)
+        self._write_summary(diff, old, new)
         self._write_example_trace("gained", diff.gained, self.options.new, new)
         self._write_example_trace("lost", diff.lost, self.options.old, old)
         self.page.blank()
         self.page.verbatim(f"reproduce: {self.reproduce}")
 
-    def _write_summary(self, diff: Difference) -> None:
+    def _write_summary(self, diff: Difference, old: Model | None, new: Model) -> None:
         """Write whether the new version refines the old one, with counts of shared, gained and lost states."""
         page = self.page
         if diff.gained.trace is None and not diff.refines:
             page.line((NOTHING_CHECKED, WARN), ": no step of the new version changes a variable of the old one")
-            self._write_counts(diff)
+            self._write_counts(diff, old, new)
         elif diff.same:
             page.line(("the same behavior", GOOD), f": {pluralize(diff.common, 'state')}, with the same steps")
         else:
             verb, style = ("refines", GOOD) if diff.refines else ("does not refine", WARN)
             page.line(f"{pluralize(diff.common, 'state')} in common; ", (f"the new version {verb} the old one", style))
-            self._write_counts(diff)
+            self._write_counts(diff, old, new)
         for bound in dict.fromkeys(diff.bounded):
             page.line(("note: ", WARN), f"steps pruned by a bound were not compared: {printable(bound)}")
 
-    def _write_counts(self, diff: Difference) -> None:
+    def _write_counts(self, diff: Difference, old: Model | None, new: Model) -> None:
         sides = (("gained", diff.gained), ("lost", diff.lost))
         rows: list[list[Segment]] = [[title, f"{side.states:,}", f"{side.steps:,}"] for title, side in sides]
         self.page.table(["", "states", "steps"], rows, indent=2, align=" rr")
-        for title, side in sides:
+        for (title, side), model in zip(sides, (new, old), strict=True):
             for action, steps in side.roots.items():
+                label = printable(step_label(model, action))
                 note = "from states that both reach"
-                self.page.line(f"{title}: ", (printable(action), BAD), f", {pluralize(steps, 'step')} {note}", indent=2)
+                self.page.line(f"{title}: ", (label, BAD), f", {pluralize(steps, 'step')} {note}", indent=2)
 
     def _write_example_trace(self, title: str, side: Side, spec: str, model: Model | None) -> None:
         """Write and save the trace that only one version has, if any. `spec` and `model` identify that version."""

@@ -48,7 +48,8 @@ def _require_variables(trace: Trace, names: Sequence[str]) -> None:
     variables = dict.fromkeys(name for step in trace.steps for name in step.state)
     for name in names:
         if name not in variables:
-            hint = did_you_mean(name, variables) or f"its variables are {', '.join(variables)}"
+            listed = [other for other in variables if not (other in trace.hidden and other.startswith("_"))]
+            hint = did_you_mean(name, listed) or f"its variables are {', '.join(listed)}"
             raise UsageError(f"the trace has no variable {name}", hint=hint)
 
 

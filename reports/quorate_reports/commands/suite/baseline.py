@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import UsageError
+from quorate.language.generated_steps import removed_step_label
 from quorate_reports.commands.suite import legacy_config
 from quorate_reports.commands.suite.config import read_toml
 from quorate_reports.commands.suite.runner import BaselineCounts
@@ -56,6 +57,7 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
         properties=dict(entry["properties"]),
         coverage=dict(entry["coverage"]),
         stopped_early=False,
+        labels={},
     )
 
 
@@ -135,8 +137,9 @@ def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
 
 
 def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    for name in dict.fromkeys((*old.actions, *new.actions)):
-        before, after = old.actions.get(name), new.actions.get(name)
+    for action in dict.fromkeys((*old.actions, *new.actions)):
+        before, after = old.actions.get(action), new.actions.get(action)
+        name = removed_step_label(action) if new.labels and after is None else new.labels.get(action, action)
         if before == after:
             continue
         if before is None:

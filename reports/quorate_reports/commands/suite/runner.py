@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -18,6 +18,7 @@ from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate_reports.commands.suite.config import SuiteEntry, disambiguate_names, model_file, resolve_spec
 from quorate_reports.commands.suite.config_schema import format_parameter
+from quorate_reports.text.step_labels import action_labels
 
 SuiteProgressCallback: TypeAlias = Callable[[str, Progress | None], None]
 """A callback that receives a check's name with None at its start, then with its progress a few times per second."""
@@ -46,6 +47,8 @@ class BaselineCounts:
     properties: Mapping[str, str]
     coverage: Mapping[str, str]
     stopped_early: bool = False
+    labels: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """The names that reports use for the steps of database transactions. They are not stored."""
 
 
 @dataclass(frozen=True)
@@ -279,6 +282,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         actions={action.name: (action.enabled, action.generated) for action in result.actions},
         properties={item.name: item.verdict.name for item in result.properties},
         coverage=_coverage_warnings(result),
+        labels=action_labels(result),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 

@@ -127,8 +127,9 @@ class Stepper {
   }
 
   async copy() {
-    const states = traces[this.name].steps;
-    const text = JSON.stringify(states[Math.min(this.index, states.length - 1)].state, null, 2);
+    const { steps, hidden = [] } = traces[this.name];
+    const variables = Object.entries(steps[Math.min(this.index, steps.length - 1)].state);
+    const text = JSON.stringify(Object.fromEntries(variables.filter(([name]) => !hidden.includes(name))), null, 2);
     this.status.textContent = (await toClipboard(text)) ? "copied" : "clipboard access denied";
   }
 }

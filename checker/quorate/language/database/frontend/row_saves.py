@@ -73,7 +73,7 @@ class _SaveExpander(ast.NodeTransformer):
 
     def visit_Expr(self, node: ast.Expr | ast.Assign) -> list[ast.stmt]:
         row, name = _row_call(self.method, node) or ("", "")
-        code = self._expand(row, node) if name == "save" and row in self.saved else [node]
+        code: list[ast.stmt] = self._expand(row, node) if name == "save" and row in self.saved else [node]
         if name == "delete":
             code += self._set_flag(row, node, is_deleted=True)
         for target in node.targets if isinstance(node, ast.Assign) else ():
