@@ -21,6 +21,8 @@ from quorate.language.database.frontend.split_transaction import FAILURES
 
 ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize", "unsaved")
 UNOBSERVABLE = ("BEGIN", "SAVEPOINT", "RELEASE")
+REFUSAL = "not modeled: this transaction reinserted the id"
+"""The diagnostic of the one construct that the model refuses during a search, rather than when it loads."""
 COMMITTED_ROWS = "SELECT 0, t.* FROM t UNION ALL SELECT 1, parts.* FROM parts ORDER BY 1, 2"
 
 Errors = tuple[tuple[str, ...], ...]
@@ -217,6 +219,7 @@ class Report:
     programs: int = 0
     schedules: int = 0
     failed_schedules: int = 0
+    refused_schedules: int = 0
     steps: int = 0
     ambiguous_steps: int = 0
     loose_steps: int = 0
@@ -228,6 +231,7 @@ class Report:
         return (
             f"{self.schedules} schedules of {self.programs} programs: {self.failed_schedules} schedules of "
             f"{len(self.disagreements)} programs disagree, and {len(self.rejections)} programs do not build.\n"
+            f"The model refuses {self.refused_schedules} schedules that reinsert an id still in the snapshot.\n"
             f"The model allows more than the server did at {self.ambiguous_steps / steps:.1%} of {self.steps} steps, "
             f"and at {self.loose_steps / steps:.1%} apart from deadlock victims and serialization failures."
         )
@@ -244,6 +248,9 @@ def run_schedule(server: ServerRunner, model: ModelRunner, rng: random.Random, r
         try:
             allowed = {key: value for old in candidates for key, value in model.after_statement(old, client).items()}
         except ModelFaultError as fault:
+            if REFUSAL in str(fault):
+                report.refused_schedules += 1
+                return []
             return [*server.log, f"server: {actual}", f"model:  fails in {fault}"]
         candidates = [configuration for configuration, outcome in allowed.items() if outcome == actual]
         others = set(allowed.values()) - {actual}
@@ -268,26 +275,28 @@ def compare(
     """Run about `schedules` schedules, `per_program` for each of the programs with seeds from `seed` upward."""
     report = Report()
     for program_seed in range(seed, seed + -(-schedules // per_program)):
-        program = generate(database, program_seed, features, level)
-        heading = f"# seed {program_seed}, features {','.join(sorted(program.features))}\n{program.source}"
-        report.programs += 1
-        try:
-            model = ModelRunner(program)
-        except QuorateError as error:
-            report.rejections.append(f"{heading}\ndoes not build: {''.join(traceback.format_exception_only(error))}")
-            continue
-        driver.load(program)
-        rng, logs = random.Random(program_seed), []
-        for _ in range(per_program):
-            driver.reset()
-            try:
-                logs.append(run_schedule(ServerRunner(driver, program), model, rng, report))
-            finally:
-                driver.abort()
-        report.schedules += per_program
-        if failures := [log for log in logs if log]:
-            report.failed_schedules += len(failures)
-            report.disagreements.append(
-                "\n".join([heading, *program.schema, *program.inserts, *min(failures, key=len)])
-            )
+        compare_program(driver, generate(database, program_seed, features, level), program_seed, per_program, report)
     return report
+
+
+def compare_program(driver: Driver, program: Program, seed: int, schedules: int, report: Report) -> None:
+    """Run random schedules of one program, and add their results to `report`."""
+    heading = f"# seed {seed}, features {','.join(sorted(program.features))}\n{program.source}"
+    report.programs += 1
+    try:
+        model = ModelRunner(program)
+    except QuorateError as error:
+        report.rejections.append(f"{heading}\ndoes not build: {''.join(traceback.format_exception_only(error))}")
+        return
+    driver.load(program)
+    rng, logs = random.Random(seed), []
+    for _ in range(schedules):
+        driver.reset()
+        try:
+            logs.append(run_schedule(ServerRunner(driver, program), model, rng, report))
+        finally:
+            driver.abort()
+    report.schedules += schedules
+    if failures := [log for log in logs if log]:
+        report.failed_schedules += len(failures)
+        report.disagreements.append("\n".join([heading, *program.schema, *program.inserts, *min(failures, key=len)]))

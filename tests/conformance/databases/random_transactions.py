@@ -103,6 +103,12 @@ def generate(database: str, seed: int, features: Collection[str], level: str | N
     return _Generator(rng, Program(database, level or rng.choice(LEVELS[database]), frozenset(active))).build()
 
 
+def scripted(level: str, features: Collection[str], transactions: list[list[tuple[str, str]]]) -> Program:
+    """Return a PostgreSQL program with one transaction per client, given as (call, SQL) pairs."""
+    active = {*features, *["three_clients"] * (len(transactions) == 3)}
+    return _ScriptedGenerator(Program("postgres", level, frozenset(active)), transactions).build()
+
+
 class _Generator:
     def __init__(self, rng: random.Random, program: Program) -> None:
         self.rng, self.program, self.features = rng, program, program.features
@@ -458,3 +464,17 @@ class _Generator:
             self.add(f"self.db.{method}({key})", f"SELECT 1 FROM pg_{function}({key})")
         else:
             self.add(f"self.db.{method}({key})", f"SELECT pg_{function}({key})::int", "value", is_flag=True)
+
+
+class _ScriptedGenerator(_Generator):
+    def __init__(self, program: Program, transactions: list[list[tuple[str, str]]]) -> None:
+        super().__init__(random.Random(0), program)
+        self.transactions = iter(transactions)
+
+    def method(self) -> list[Statement]:
+        self.statements, self.indent = [Statement(f"BEGIN ISOLATION LEVEL {self.program.level}")], 2
+        self.emit("with self.db.atomic():")
+        self.indent += 1
+        for call, sql in next(self.transactions):
+            self.add(f"self.t.{call}", sql, "value" if sql.startswith("SELECT count") else "")
+        return [*self.statements, Statement("COMMIT")]

@@ -23,12 +23,13 @@ from quorate.language.database.frontend.row_saves import deleted_tables, expand_
 from quorate.language.database.frontend.split_transaction import TransactionSplitter
 from quorate.language.database.program_points import TransactionStep
 from quorate.language.database.properties import lower_property_queries
-from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
+from quorate.language.database.queries import ADVISORY_TABLE, WRITE_METHODS, TableQuery
 from quorate.language.database.reference_checks import queue_variables
 from quorate.language.database.shared_locks import LockUsage
 from quorate.language.database.step_globals import STEP_GLOBALS
 from quorate.language.database.steps import generate_steps
 from quorate.language.database.transactions import DatabaseTraits, helper_methods
+from quorate.language.database.unique_keys import UniqueIndexes
 from quorate.language.database.variables import DatabaseVariables, declare, declare_committed_table
 from quorate.language.declarations import Bool, Int, Record
 from quorate.language.properties.base import Property
@@ -160,6 +161,8 @@ class _DatabaseBuilder:
             variables.declare_table(table)
         for name, value in queue_variables(references, self.clients.type, self.schema.tables, traits.savepoints):
             declare(self.model, name, value)
+        for name, value in UniqueIndexes(self.schema.tables, locks, traits.savepoints).declarations(self.clients.type):
+            declare(self.model, name, value)
         if traits.is_serializable:
             for name, value in serializable.declarations(self.clients.type, self.schema.tables, traits.key_columns):
                 declare(self.model, name, value)
@@ -222,9 +225,11 @@ def _lock_usage(splitters: list[TransactionSplitter]) -> LockUsage:
     has_several_holders = any(splitter.waits_for_several for splitter in splitters)
     if any(splitter.isolation.locks_scans for splitter in splitters):
         return LockUsage(has_several_holders=has_several_holders)
-    operations = (point.op for splitter in splitters for point in splitter.points.values())
-    usage = LockUsage.of(op for op in operations if isinstance(op, TableQuery))
-    return replace(usage, has_several_holders=has_several_holders)
+    points = [point for splitter in splitters for point in splitter.points.values()]
+    queries = [(point.op, point.block.transaction) for point in points if isinstance(point.op, TableQuery)]
+    usage = LockUsage.of([query for query, _ in queries], splitters[0].tables)
+    written = frozenset(query.table for query, block in queries if block is None and query.op in WRITE_METHODS)
+    return replace(usage, has_several_holders=has_several_holders, autocommitted_tables=written)
 
 
 def _serializable_queries(splitters: list[TransactionSplitter]) -> list[TableQuery]:

@@ -139,6 +139,10 @@ def parent_changed(self: Any, W: Any, p_: Any, SERIALIZE: Block) -> None:
     if self._PARENT_old[W][p_] is not None and self._PARENT_old[W][p_].is_gone:
         if self._PARENT_lock[p_] != W or self._PARENT_new[p_] is None:
             SERIALIZE()
+        assert self._PARENT_old[W][p_].row is None, (
+            "not modeled: this transaction reinserted the id of a deleted row that its snapshot still shows, "
+            "so the foreign key check sees two rows with one id; insert a new id instead"
+        )
 
 
 @template

@@ -14,7 +14,7 @@ keys that satisfy it, whether or not such rows exist, which covers phantoms. Eac
 
 * `read`: the keys that its queries have covered;
 * `missed`: the keys written since its snapshot, each with the epoch of the first such commit;
-* `risky`: those written by a transaction with a conflict to an earlier commit, so that reading one is fatal;
+* `risky`: those first written by a transaction with a conflict to an earlier commit, so that reading one is fatal;
 * `watched`: the keys that committed transactions have read, each with the epoch of the last such transaction.
 
 A transaction's *epoch* counts the commits that have added to its `missed` keys. It decides whether T3 committed first.
@@ -37,8 +37,6 @@ from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import Type
 
-LAST_EPOCH = 7
-"""Later commits share this epoch, which can only turn a possible abort into a certain one."""
 WITNESS = "witness_"
 """The step argument that chooses the matching row at which EXISTS stops."""
 
@@ -78,21 +76,34 @@ class _Key(Record):
         return key
 
 
+class _Epoch(Declaration):
+    """The type of epochs. Each epoch adds a missed key, so there are at most as many epochs as keys."""
+
+    def __init__(self, keys: Iterable[_Key]) -> None:
+        super().__init__()
+        self._keys = tuple(keys)
+
+    def resolve(self, resolver: Resolver) -> Type:
+        return Int(0, max(1, sum(key.resolve(resolver).cardinality for key in self._keys))).resolve(resolver)
+
+
 def declarations(
     client: Declaration, tables: Mapping[str, DatabaseTable], columns: KeyColumns
 ) -> Iterator[tuple[str, Declaration]]:
     """Yield the names and declarations of the key types and state variables."""
     server: dict[str, Any] = {"durable": True, "hidden": True}
-    epoch = Int(0, LAST_EPOCH)
+    keys: dict[str, _Key] = {}
+    for name, tested in columns.items():
+        fields: dict[str, Any] = {column: tables[name].columns[column] for column in tested}
+        keys[name] = _Key(id=tables[name].id, **fields)
+        keys[name].table = name
+        yield f"_{name}_key", keys[name]
+    epoch = _Epoch(keys.values())
     for name in ("_serializable", "_wrote", "_may_abort", "_doomed"):
         yield name, Set(client, init=set(), **server)
     yield "_epoch", Map(client, epoch, init=0, **server)
     yield "_epoch_at_begin", Map(client, Map(client, epoch), init=0, **server)
-    for name, tested in columns.items():
-        fields: dict[str, Any] = {column: tables[name].columns[column] for column in tested}
-        key = _Key(id=tables[name].id, **fields)
-        key.table = name
-        yield f"_{name}_key", key
+    for name, key in keys.items():
         for suffix in ("read", "risky"):
             yield f"_{name}_{suffix}", Map(client, Set(key), init=set(), **server)
         for suffix in ("missed", "watched"):
@@ -129,7 +140,7 @@ class ConflictTracking:
             )
             writes += table.statements(templates.publish_writes, BEFORE=before, AFTER=after)
         reads = self._per_table(templates.publish_reads)
-        return self.scope.statements(templates.publish, LAST=LAST_EPOCH, WRITES=writes, READS=reads)
+        return self.scope.statements(templates.publish, WRITES=writes, READS=reads)
 
     def end_transaction(self) -> list[ast.stmt]:
         """Emit the cleanup that follows both COMMIT and ROLLBACK."""
@@ -171,13 +182,15 @@ class StatementTracking:
             code += scope.statements(templates.choose_witness, ANY_MATCH=self._any_match(), MATCHES=self._matches())
             covers = scope.expression(templates.covered_by_exists, CONDITION=covers)
         has_limit = self.query.op in ("first", "get", "exists") and not self.needs_witness
-        for body in (scope.statements(templates.check_key), scope.statements(templates.record_key)):
+        find_first = scope.statements(templates.find_first_missed, COVERS=covers)
+        for prepare, action in ((find_first, templates.check_key), ([], templates.record_key)):
+            body = scope.statements(action)
             if has_limit and not _selects_by_id(self.where):
                 code += scope.statements(
-                    templates.for_each_key_until, COVERS=covers, IS_LAST=self._is_last(), BODY=body
+                    templates.for_each_key_until, COVERS=covers, IS_LAST=self._is_last(), PREPARE=prepare, BODY=body
                 )
             else:
-                code += scope.statements(templates.for_each_key, COVERS=covers, BODY=body)
+                code += scope.statements(templates.for_each_key, COVERS=covers, PREPARE=prepare, BODY=body)
         return code
 
     def _is_last(self) -> ast.expr:

@@ -116,7 +116,7 @@ def overwrites_committed(self: Any, w: Any, first: Any, found: Any) -> None:
 
 
 @template
-def publish(self: Any, w: Any, LAST: Any, WRITES: Block, READS: Block) -> None:
+def publish(self: Any, w: Any, WRITES: Block, READS: Block) -> None:
     """Pass the writes and reads of a committing transaction to the serializable transactions that overlap it."""
     if w in self._serializable:
         is_pivot = self._first_conflict(w) > 0
@@ -126,7 +126,7 @@ def publish(self: Any, w: Any, LAST: Any, WRITES: Block, READS: Block) -> None:
                     self._may_abort.add(v)
                 if is_pivot and self._overwrites(w, v):
                     self._doomed.add(v)
-                epoch = min(self._epoch[v] + 1, LAST)
+                epoch = self._epoch[v] + 1
                 WRITES()
                 # A read-only transaction is serialized at its snapshot.
                 epoch = self._epoch[v] if self._has_writes(w) else self._epoch_at_begin[w][v]
@@ -153,8 +153,8 @@ def publish_key(self: Any, v: Any, r: Any, epoch: Any, is_pivot: Any, ROW: Any) 
     if self._TABLE_missed[v][self._TABLE_key_of(r, ROW)] == 0:
         self._TABLE_missed[v][self._TABLE_key_of(r, ROW)] = epoch
         self._epoch[v] = epoch
-    if is_pivot:
-        self._TABLE_risky[v].add(self._TABLE_key_of(r, ROW))
+        if is_pivot:
+            self._TABLE_risky[v].add(self._TABLE_key_of(r, ROW))
 
 
 @template
@@ -235,18 +235,20 @@ def is_result(r_: Any, RESULT: Any) -> Any:
 
 
 @template
-def for_each_key(self: Any, COVERS: Any, BODY: Block) -> None:
+def for_each_key(self: Any, COVERS: Any, PREPARE: Block, BODY: Block) -> None:
     """Run BODY for each key that a scan has covered."""
     for r_ in self.TABLE_id:
+        PREPARE()
         for key_ in self._TABLE_key:
             if key_.id == r_ and COVERS:
                 BODY()
 
 
 @template
-def for_each_key_until(self: Any, COVERS: Any, IS_LAST: Any, BODY: Block) -> None:
+def for_each_key_until(self: Any, COVERS: Any, IS_LAST: Any, PREPARE: Block, BODY: Block) -> None:
     """Run BODY for each key that a scan with LIMIT 1 has covered."""
     for r_ in self.TABLE_id:
+        PREPARE()
         for key_ in self._TABLE_key:
             if key_.id == r_ and COVERS:
                 BODY()
@@ -268,9 +270,19 @@ def covered_by_exists(r_: Any, witness_: Any, has_match_: Any, CONDITION: Any) -
 
 
 @template
-def check_key(self: Any, W: Any, key_: Any, SERIALIZE: Block) -> None:
-    """Fail on a read that conflicts with a committed pivot."""
-    if key_ in self._TABLE_risky[W]:
+def find_first_missed(self: Any, W: Any, r_: Any, COVERS: Any) -> None:
+    """Set `first_missed_` to the epoch of the first commit that changed whether, or how, row `r_` matches."""
+    first_missed_ = 0
+    for key_ in self._TABLE_key:
+        if key_.id == r_ and COVERS and self._TABLE_missed[W][key_] > 0:  # noqa: SIM102
+            if first_missed_ == 0 or self._TABLE_missed[W][key_] < first_missed_:
+                first_missed_ = self._TABLE_missed[W][key_]
+
+
+@template
+def check_key(self: Any, W: Any, key_: Any, first_missed_: Any, SERIALIZE: Block) -> None:
+    """Fail on a read that conflicts with a committed pivot. A scan need not reach a row's later versions."""
+    if key_ in self._TABLE_risky[W] and self._TABLE_missed[W][key_] == first_missed_:
         SERIALIZE()
 
 
@@ -287,12 +299,3 @@ def commit_or_abort(self: Any, W: Any, SERIALIZE: Block, DONE: Block) -> None:
         SERIALIZE()
     else:
         DONE()
-
-
-@template
-def require_may_abort(self: Any, W: Any) -> None:
-    """Enable a possible abort just before a statement or COMMIT, or when a blocked statement resumes."""
-    require_(
-        self._doing[W] == self._Place.LABEL or (self._doing[W] == self._Place.LABEL_waits and self._waits[W] is None)
-    )
-    require_(W in self._may_abort)

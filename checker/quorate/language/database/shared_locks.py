@@ -8,11 +8,12 @@ FOR KEY SHARE, which conflicts only with FOR UPDATE. (PostgreSQL manual, 13.3.2 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.language.database.queries import TableQuery
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.queries import WRITE_METHODS, TableQuery
 from quorate.language.database.step_globals import require_, within_
 from quorate.language.transform.templates import Block, template
 
@@ -22,12 +23,20 @@ MAX_SESSION_DEPTH = 8
 
 @dataclass(frozen=True)
 class LockUsage:
-    """The optional locks that a model takes: the tables that it locks FOR SHARE, and session-level advisory locks."""
+    """The optional locks and conflicts of a model, such as FOR SHARE, which all its statements must respect."""
 
     shared_tables: frozenset[str] = frozenset()
     has_session_locks: bool = False
     has_several_holders: bool = False
     """True if some statement may wait for a lock that has several holders."""
+    indexed_tables: frozenset[str] = frozenset()
+    """The written tables that have a unique constraint."""
+    claimed_tables: frozenset[str] = frozenset()
+    """Those whose indexes can hold a key that no row has. See `unique_keys.py`."""
+    reinserted_tables: frozenset[str] = frozenset()
+    """The tables in which a new row can take the id of a deleted one."""
+    autocommitted_tables: frozenset[str] = frozenset()
+    """The tables that some statement writes outside a transaction."""
 
     @property
     def victim_test(self) -> str:
@@ -35,10 +44,26 @@ class LockUsage:
         return "self._must_deadlock(W)" if self.has_several_holders else "self._is_deadlocked(W)"
 
     @classmethod
-    def of(cls, queries: Iterable[TableQuery]) -> LockUsage:
+    def of(cls, queries: Collection[TableQuery], tables: Mapping[str, DatabaseTable]) -> LockUsage:
+        """Return what the given PostgreSQL statements need."""
         locking = [query for query in queries if query.lock is not None]
-        shared = frozenset(query.table for query in locking if query.strength == "share")
-        return cls(shared, any(query.session for query in locking))
+        deleted = {query.table for query in queries if query.op == "delete"}
+        indexed = {query.table for query in queries if query.op in WRITE_METHODS and tables[query.table].unique}
+        rekeyed = {
+            query.table
+            for query in queries
+            if query.op == "update" or query.on_conflict == "update"
+            if any(column in query.values for key in tables[query.table].unique for column in key)
+        }
+        return cls(
+            shared_tables=frozenset(query.table for query in locking if query.strength == "share"),
+            has_session_locks=any(query.session for query in locking),
+            indexed_tables=frozenset(indexed),
+            claimed_tables=frozenset(
+                name for name in indexed if name in deleted | rekeyed or len(tables[name].unique) > 1
+            ),
+            reinserted_tables=frozenset(deleted & {query.table for query in queries if query.op == "create"}),
+        )
 
 
 # -- shared row locks. HELD is `share` or `readers`, and SAVED is `saved` followed by a savepoint's number.

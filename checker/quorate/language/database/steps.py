@@ -166,21 +166,25 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
 
 
 def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
-    """Return the step in which a statement or COMMIT fails because of conflicts that only some query plans find."""
-    if not splitter.isolation.is_serializable:
-        return []
-    verb, notes = "COMMIT", list[ast.stmt]()
+    """Return the step in which a statement or COMMIT fails under some query plans, or in a race with a commit."""
+    at, causes = f"self._doing[W] == self._Place.{point.label}", list[str]()
+    if splitter.isolation.is_serializable:
+        causes.append(f"(({at} or ({at}_waits and self._waits[W] is None)) and W in self._may_abort)")
     if isinstance(point.op, TableQuery) and point.op.table != ADVISORY_TABLE:
         writer = _make_writer(splitter, point)
         if point.block.transaction is None and not writer.can_wait:
+            causes.clear()
+        if races := writer.race_condition():
+            causes.append(f"({at} and {races})")
+        if not causes:
             return []
-        assert writer.tracking is not None
-        verb, notes = writer.heading(), writer.tracking.note_write()
-    elif point.op != "commit":
+        abort = writer.emit_possible_abort()
+    elif point.op == "commit" and causes:
+        abort = splitter.emit('title_(self, "COMMIT (possible abort)")', point.node)
+        abort += splitter.emit_failure(point.block, "serialize", point.node)
+    else:
         return []
-    body = _scope(splitter, point).statements(serializable_templates.require_may_abort, LABEL=point.label)
-    body += splitter.emit(f'title_(self, "{verb} (possible abort)")', point.node)
-    body += notes + splitter.emit_failure(point.block, "serialize", point.node)
+    body = splitter.emit(f"require_({' or '.join(causes)})", point.node) + abort
     return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_plan_dependent=True)]
 
 

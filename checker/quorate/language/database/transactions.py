@@ -14,6 +14,7 @@ from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.reference_checks import CheckQueue
+from quorate.language.database.unique_keys import UniqueIndexes
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 
@@ -75,6 +76,7 @@ class _HelperWriter:
         self.scope = TemplateScope(origin)
         self.conflicts = serializable.ConflictTracking(origin, tables, traits.key_columns)
         self.checks = CheckQueue(references, self.scope)
+        self.indexes = UniqueIndexes(tables, traits.locks, traits.savepoints)
         self.table_scopes = {name: self.scope.bind(TABLE=name) for name in tables}
 
     def method(self, name: str, body: list[ast.stmt]) -> ast.FunctionDef:
@@ -94,13 +96,15 @@ class _HelperWriter:
     def savepoint_methods(self, number: int) -> Iterator[ast.FunctionDef]:
         saved = f"saved{number}"
         save = self.per_restored_lock(number, shared_locks.save_shared, shared_locks.save_strength)
+        save += self.indexes.save(self.scope, number)
         yield self.method(
             f"_save{number}", self.per_table(templates.savepoint, SAVED=saved) + save + self.checks.save(number)
         )
-        forget = self.forget_locks(number) + self.checks.release(number)
+        forget = self.forget_locks(number) + self.checks.release(number) + self.indexes.release(self.scope, number)
         yield self.method(f"_release{number}", self.per_table(templates.release_savepoint, SAVED=saved) + forget)
         code = self.per_restored_lock(number, shared_locks.restore_shared, shared_locks.restore_strength)
         code += self.forget_locks(number) + self.checks.roll_back_to(number)
+        code += self.indexes.roll_back_to(self.scope, number) + self.indexes.cancel_write(self.scope)
         for table in self.table_scopes.values():
             if self.traits.locks_scans:
                 code += table.statements(innodb_locks.clear_inserts)
@@ -140,7 +144,7 @@ class _HelperWriter:
 
     def rollback(self) -> list[ast.stmt]:
         code = [node for number in self.traits.savepoints for node in self.forget_locks(number)]
-        code += self.checks.roll_back(self.traits.savepoints)
+        code += self.checks.roll_back(self.traits.savepoints) + self.indexes.cancel_write(self.scope)
         for table in self.table_scopes.values():
             for number in self.traits.savepoints:
                 code += table.statements(templates.release_savepoint, SAVED=f"saved{number}")
@@ -151,7 +155,7 @@ class _HelperWriter:
 
     def end_transaction(self) -> list[ast.stmt]:
         """Emit the cleanup that follows both COMMIT and ROLLBACK."""
-        traits, code = self.traits, list[ast.stmt]()
+        traits, code = self.traits, self.indexes.end_transaction(self.scope)
         for name, table in self.table_scopes.items():
             if traits.has_snapshots:
                 code += table.statements(templates.drop_versions)

@@ -29,7 +29,7 @@ def outcomes(model, *schedule):
             if step.action.startswith(method) and repr(step.arguments["c"]) == client
         ]
         titles = {step.title for step in steps}
-        states = {step.state for step in steps if "ROLLBACK" not in step.title}
+        states = {step.state for step in steps if "ROLLBACK" not in step.title and "possible" not in step.title}
     return {"possible" if "possible" in title else "abort" if "ROLLBACK" in title else "success" for title in titles}
 
 
@@ -75,7 +75,11 @@ def test_transaction_without_overlap_never_aborts():
 
 def test_possible_abort_is_not_fair():
     model = Checkout()
-    assert {action.name for action in model.actions if not action.fair} == {"pay_insert_aborted", "pay_commit_aborted"}
+    assert {action.name for action in model.actions if not action.fair} == {
+        "pay_select_raced",
+        "pay_insert_aborted",
+        "pay_commit_aborted",
+    }
 
 
 def test_index_lets_disjoint_predicates_commit():

@@ -1,10 +1,10 @@
-"""Code generation shared by all SQL statements: lock waits, unique checks, result rows and trace titles."""
+"""Code generation shared by all SQL statements: lock waits, result rows and trace titles."""
 
 from __future__ import annotations
 
 import ast
 import functools
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
 from quorate.language.database import serializable, serializable_templates, shared_locks
@@ -15,7 +15,6 @@ from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.database.sql import INNODB_SHARE_MODE, LOCK_MODES, WAIT_POLICIES, alternate_parts, sql_parts
 from quorate.language.database.statements import templates
-from quorate.language.declarations import Option
 from quorate.language.transform.substitution import Part
 from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import parse_expr
@@ -243,29 +242,3 @@ class BaseStatementWriter:
                 assert self.query.op != "create"
                 fields.append(f"{column}=row_.{column}")
         return self.expr(f"self._{self.table.name}_row({', '.join(fields)})", **values)
-
-    def check_unique(
-        self, constraints: Iterable[tuple[str, ...]], on_duplicate: list[ast.stmt] | None = None
-    ) -> list[ast.stmt]:
-        """Emit the checks of unique constraints. A violation runs `on_duplicate`, or else fails."""
-        return [node for key in constraints for node in self.check_key(key, on_duplicate or self.failures["unique"])]
-
-    def check_key(self, columns: tuple[str, ...], on_duplicate: list[ast.stmt]) -> list[ast.stmt]:
-        """Emit the check of one unique constraint."""
-        wait = self.wait_for_lock("s_")
-        return self.fill(templates.unique_check, WAIT=wait, TAKEN=on_duplicate, **self.key_tests(columns))
-
-    def key_tests(self, columns: tuple[str, ...]) -> dict[str, ast.expr]:
-        """Return the tests of whether the committed, uncommitted and visible versions of row `s_` have the new key."""
-        # NULLs are distinct, so a key that contains one has no duplicates.
-        is_known = [f"new_.{name} is not None" for name in columns if isinstance(self.table.columns[name], Option)]
-
-        def has_key(row: str) -> ast.expr:
-            is_equal = (f"{row}.{name} == new_.{name}" for name in columns)
-            return self.expr(" and ".join([f"{row} is not None", *is_known, *is_equal]))
-
-        return {
-            "OLD_HAS_KEY": has_key(f"self.{self.table.name}[s_]"),
-            "NEW_HAS_KEY": has_key(f"self._{self.table.name}_new[s_].row"),
-            "OTHER_HAS_KEY": has_key("other_"),
-        }

@@ -17,25 +17,41 @@ class InsertWriter(LockingWriter):
             raise self.splitter.parser.error("Q704", "the conflict target is ambiguous", self.node, hint)
         # ON CONFLICT DO UPDATE targets one constraint: the primary key, if an id is given.
         on_clash = None if query.on_conflict == "update" and query.key is not None else self.on_conflict("s_")
-        checks = self.check_unique(self.table.unique, on_clash)
         write, insert = self.emit("new_ = NEW", NEW=self.new_row()), self.fill(templates.insert_row)
-        if query.on_conflict and (on_clash is not None or not checks):
-            write += checks + insert
+        if query.on_conflict and (on_clash is not None or not self.table.unique):
+            write += self.check_unique(self.table.unique, on_clash) + insert
         else:
             # Reserve the id first, so that it stays taken while waiting on another constraint.
             todo = f"self._{self.table.name}_todo[W]"
+            checks = self.index_row(self.table.unique, is_update=False)
             write += insert + self.emit(f"{todo}.add(r_)") + checks + self.emit(f"{todo}.discard(r_)")
         write += self.check_parents(old=None) + self.insert_title() + self.insert_result()
         if query.key is None:
-            return self.fill(templates.insert_at_free_id, IN_SQL=self.emit_sql_hint(), WRITE=write)
+            return self.fill(
+                templates.insert_at_free_id, IS_FREE=self.is_free_id(), IN_SQL=self.emit_sql_hint(), WRITE=write
+            )
         return self.fill(
             templates.insert_at_given_id,
             KEY=self.splitter.lower_locals(query.key),
+            IS_UNINDEXED=self.is_unindexed("r_"),
             IN_SQL=self.emit_sql_hint(),
             WAIT=self.wait_for_lock("r_"),
             TAKEN=self.on_conflict("r_"),
             WRITE=write,
         )
+
+    def is_free_id(self) -> ast.expr:
+        """Return the test of whether a new row may take the id `r_`.
+
+        A sequence never repeats an id, so the id must not denote a deleted row in a snapshot that the INSERT affects.
+        """
+        name, isolation = self.table.name, self.splitter.isolation
+        tests = [f"self.{name}[r_] is None", f"self._{name}_new[r_] is None"]
+        if isolation.has_snapshot and name in self.splitter.locks.reinserted_tables:
+            tests.append(f"self._{name}_seen(W, r_) is None")
+            if isolation.is_serializable:
+                tests.append(f"all(self._{name}_seen(v_, r_) is None for v_ in self._Client)")
+        return self.expr(" and ".join(tests))
 
     def insert_title(self) -> list[ast.stmt]:
         return self.emit(f"title_(self, {', '.join(['id=r_', *self.write_title()])})")
@@ -67,7 +83,8 @@ class InsertWriter(LockingWriter):
             NEW=self.new_row(),
             SET_STRENGTH=self.emit(f"self._{self.table.name}_strong[{row}] = True") if is_strong else [],
             MERGED=self.merged_row(),
-            CLASH=(self.check_unique(self.table.unique) if row == "r_" else []) + self.check_parents(row, "found_"),
+            CLASH=(self.index_row(self.table.unique, is_update=True) if row == "r_" else [])
+            + self.check_parents(row, "found_"),
             GONE={"is_gone": self.expr(f"self._{self.table.name}_strong[{row}]")} if is_referenced else {},
         )
 

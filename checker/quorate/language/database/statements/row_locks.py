@@ -12,13 +12,13 @@ import ast
 from quorate.language.database import foreign_keys, shared_locks
 from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.statements import templates
-from quorate.language.database.statements.base import BaseStatementWriter
+from quorate.language.database.statements.unique_checks import UniqueCheckWriter
 
 NEXT_ROW = "next_row_"
 """The parameter of a step that visits a row out of id order."""
 
 
-class LockingWriter(BaseStatementWriter):
+class LockingWriter(UniqueCheckWriter):
     """Code generation for a statement that locks its rows one by one."""
 
     def row_effect(self) -> list[ast.stmt]:
@@ -26,10 +26,14 @@ class LockingWriter(BaseStatementWriter):
         op = self.query.op
         if op == "update":
             unique = [key for key in self.table.unique if {*key} & {*self.query.values}]
-            checks = self.emit("new_ = NEW", NEW=self.new_row()) + self.check_unique(unique) + self.check_parents()
+            checks = (
+                self.emit("new_ = NEW", NEW=self.new_row())
+                + self.index_row(unique, is_update=True)
+                + self.check_parents()
+            )
             return checks + self.write_row("new_", ["id=r_", *self.write_title()])
         if op == "delete":
-            return self.check_orphans() + self.write_row("None", ["id=r_"])
+            return self.check_orphans() + self.claim_overwritten(None) + self.write_row("None", ["id=r_"])
         if op in ("first", "get", "exists"):
             store = self.store_result("True" if op == "exists" else self.result_row())
             report = self.report_row() if op != "exists" else self.emit("found_ = True", self.name_row())
@@ -58,7 +62,7 @@ class LockingWriter(BaseStatementWriter):
         isolation = self.splitter.isolation
         if isolation.locks_scans or isolation.has_one_writer or self.query.op not in ("update", "delete"):
             return False
-        return self.table.has_row_number(2) and not self.splitter.parser.fixes_key(self.table, self.query.where)
+        return not self.splitter.parser.fixes_key(self.table, self.query.where)
 
     def emit_out_of_order(self) -> list[ast.stmt]:
         """Emit a visit of the row `NEXT_ROW` alone. The order matters only if some row may block or fail."""

@@ -52,6 +52,18 @@ def scan_matches(self: Any, W: Any, WHERE: Any, EFFECT: Block) -> None:
 
 
 @template
+def refuse_hidden_row(self: Any, W: Any, WHERE: Any) -> None:
+    """Fail on a match with a deleted row that the snapshot still shows, and whose id the client has reinserted."""
+    for r_ in self.TABLE_id:
+        if self._TABLE_lock[r_] == W and self._TABLE_new[r_] is not None and self._TABLE_old[W][r_] is not None:
+            row_ = self._TABLE_old[W][r_].row
+            assert row_ is None or not WHERE, (
+                "not modeled: this transaction reinserted the id of a deleted row that its snapshot still shows, "
+                "so the server sees two rows with one id; insert a new id instead"
+            )
+
+
+@template
 def lock_loop(self: Any, IS_DUE: Any, W: Any, PREPARE: Block, ON_LOCKED: Block, ON_FREE: Block) -> None:
     """Visit the rows on the work list in id order."""
     for r_ in self.TABLE_id:
@@ -104,13 +116,21 @@ def write_row(self: Any, r_: Any, CONTENT: Any, GONE: Any) -> None:
 
 @template
 def unique_check(
-    self: Any, W: Any, r_: Any, OLD_HAS_KEY: Any, NEW_HAS_KEY: Any, OTHER_HAS_KEY: Any, WAIT: Block, TAKEN: Block
+    self: Any,
+    W: Any,
+    r_: Any,
+    IS_UNINDEXED: Any,
+    OLD_HAS_KEY: Any,
+    NEW_HAS_KEY: Any,
+    OTHER_HAS_KEY: Any,
+    WAIT: Block,
+    TAKEN: Block,
 ) -> None:
     """Detect a duplicate key, first waiting for an uncommitted write of a row that has it."""
     for s_ in self.TABLE_id:
         if s_ != r_:
-            if self._TABLE_new[s_] is not None and self._TABLE_lock[s_] != W:
-                if OLD_HAS_KEY or NEW_HAS_KEY:
+            if (self._TABLE_new[s_] is not None or IS_UNINDEXED) and self._TABLE_lock[s_] != W:
+                if OLD_HAS_KEY or (not IS_UNINDEXED and NEW_HAS_KEY):
                     WAIT()
             else:
                 other_ = self._TABLE_now(W, s_)
@@ -126,12 +146,14 @@ def insert_row(self: Any, W: Any, r_: Any, new_: Any, GONE: Any) -> None:
 
 
 @template
-def insert_at_given_id(self: Any, W: Any, KEY: Any, IN_SQL: Block, WAIT: Block, TAKEN: Block, WRITE: Block) -> None:
+def insert_at_given_id(
+    self: Any, W: Any, KEY: Any, IS_UNINDEXED: Any, IN_SQL: Block, WAIT: Block, TAKEN: Block, WRITE: Block
+) -> None:
     """Insert at the id KEY, first waiting for an uncommitted write of that id."""
     for r_ in self.TABLE_id:
         if r_ == KEY:
             IN_SQL()
-            if self._TABLE_new[r_] is not None and self._TABLE_lock[r_] != W:
+            if (self._TABLE_new[r_] is not None or IS_UNINDEXED) and self._TABLE_lock[r_] != W:
                 WAIT()
             if self._TABLE_now(W, r_) is not None and r_ not in self._TABLE_todo[W]:
                 TAKEN()
@@ -139,12 +161,12 @@ def insert_at_given_id(self: Any, W: Any, KEY: Any, IN_SQL: Block, WAIT: Block, 
 
 
 @template
-def insert_at_free_id(self: Any, W: Any, IN_SQL: Block, WRITE: Block) -> None:
+def insert_at_free_id(self: Any, W: Any, IS_FREE: Any, IN_SQL: Block, WRITE: Block) -> None:
     """Insert at the first free id, or at the id reserved before a wait."""
     has_id_ = len(self._TABLE_todo[W]) > 0
-    within_(has_id_ or any(self.TABLE[r_] is None and self._TABLE_new[r_] is None for r_ in self.TABLE_id))
+    within_(has_id_ or any(IS_FREE for r_ in self.TABLE_id))
     for r_ in self.TABLE_id:
-        if r_ in self._TABLE_todo[W] if has_id_ else self.TABLE[r_] is None and self._TABLE_new[r_] is None:
+        if r_ in self._TABLE_todo[W] if has_id_ else IS_FREE:
             IN_SQL()
             WRITE()
             break

@@ -52,7 +52,32 @@ class StatementWriter(InsertWriter):
             statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
             name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
             steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
+        if prologue is not None and (races := self.race_condition()):
+            guard = self.emit(f"require_({pc_tests[0]} and {races})")
+            statements = copy.deepcopy([*guard, *prologue, *self.emit_possible_abort()])
+            steps.append(TransactionStep(f"{label}_raced", arguments, statements, self.node, is_plan_dependent=True))
         return steps
+
+    def race_condition(self) -> str:
+        """Return the condition under which a first statement may fail without waiting, or "" if it never does.
+
+        On a server, another transaction can commit after the statement has taken its snapshot and before it ends.
+        """
+        isolation, causes = self.splitter.isolation, list[str]()
+        if "serialize" not in self.failures or self.table.name == ADVISORY_TABLE:
+            return ""
+        if self.table.name in self.splitter.locks.autocommitted_tables:
+            causes.append("len(self._Client) > 1")
+        if isolation.is_serializable:
+            causes.append("len(self._wrote) > 0")
+        return f"(W not in self._snapshot and ({' or '.join(causes)}))" if causes else ""
+
+    def emit_possible_abort(self) -> list[ast.stmt]:
+        """Emit a serialization failure in place of the statement."""
+        starts = self.expr(f"self._doing[W] != self._Place.{self.point.label}_waits")
+        begin = self.fill(templates.run_if, CONDITION=starts, BODY=self.captures) if self.captures else []
+        begin += self.emit("self._snapshot.add(W)") + (self.tracking.at_start() if self.tracking else [])
+        return self.emit(f'title_(self, "{self.heading()} (possible abort)")') + begin + self.failures["serialize"]
 
     def emit_setup(self) -> list[ast.stmt]:
         """Emit the code that runs once when the statement starts, and not again after a lock wait."""
@@ -64,6 +89,12 @@ class StatementWriter(InsertWriter):
         read = self.tracking.at_start() if self.tracking else []
         sql = [] if self.query.op == "create" else self.emit_sql_hint()
         savepoint = "self._save0(W)" if self.needs_undo else "pass"
+        if (
+            self.uses_snapshot()
+            and self.table.name in self.splitter.locks.reinserted_tables
+            and self.query.op != "create"
+        ):
+            read += self.fill(templates.refuse_hidden_row)
         return [*sql, *self.emit(snapshot, reset), *self.or_pass(read), *self.or_pass(mark), *self.emit(savepoint)]
 
     def uses_snapshot(self) -> bool:
