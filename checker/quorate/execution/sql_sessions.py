@@ -88,10 +88,15 @@ def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterato
             "This execution depends on the order in which an UPDATE or DELETE visits its rows. That order depends on "
             "the query plan and on earlier updates, so the server may choose another."
         )
-    if any(re.search(r"\bpossible\b(?! row order| deadlock)", title) for title in titles):
+    if any(re.search(r"\bpossible\b(?! row order| deadlock| delay)", title) for title in titles):
         yield (
             "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
             "query plans and on which rows share a page, so the script rolls back in place of the failing statement."
+        )
+    if any("(possible delay)" in title for title in titles):
+        yield (
+            "This execution depends on a possible delay between the write of a row and its unique check. It needs "
+            "statements that run at the same moment, so the script may not reproduce it."
         )
     if any("(possible deadlock)" in title for title in titles):
         yield (

@@ -36,4 +36,4 @@ class TransactionStep:
     choices: Mapping[str, Declaration] = field(default_factory=dict)
     """Further parameters, which stand for choices of the server."""
     is_plan_dependent: bool = False
-    """True for an abort or a row order that only some query plans cause. Such a step is never fair."""
+    """True for an event that only some query plans or timings cause. Such a step is never fair."""

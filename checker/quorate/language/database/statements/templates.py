@@ -39,6 +39,14 @@ def wait(self: Any, W: Any, HOLDER: Any, TITLE: Block) -> None:
     return
 
 
+@template
+def pause(self: Any, W: Any) -> None:
+    """Interrupt a statement that has written a row, so that other clients run before its unique check."""
+    title_(self, "(possible delay)")
+    self._doing[W] = self._Place.LABEL_waits
+    return
+
+
 # -- scans
 
 

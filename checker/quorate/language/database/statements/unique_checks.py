@@ -16,6 +16,9 @@ from quorate.language.transform.substitution import Part
 class UniqueCheckWriter(BaseStatementWriter):
     """Code generation for a statement that writes unique keys."""
 
+    pauses = False
+    """True in the variant of an update that stops between writing a row and finding that its key is a duplicate."""
+
     def check_unique(
         self, constraints: Iterable[tuple[str, ...]], on_duplicate: list[ast.stmt] | None = None
     ) -> list[ast.stmt]:
@@ -52,9 +55,11 @@ class UniqueCheckWriter(BaseStatementWriter):
 
         code = self.emit(f"self._{name}_unindexed.discard(r_)")
         for position, key in enumerate(constraints):
-            code += self.probe_index(
-                key, self.failures["unique"], functools.partial(before_wait, constraints[:position])
-            )
+            prepare = functools.partial(before_wait, constraints[:position])
+            on_duplicate = self.failures["unique"]
+            if self.pauses and is_update:
+                on_duplicate = prepare() + self.fill(templates.pause)
+            code += self.probe_index(key, on_duplicate, prepare)
         return code + (self.claim_overwritten("new_") if is_update else [])
 
     def is_unindexed(self, row: str) -> ast.expr:

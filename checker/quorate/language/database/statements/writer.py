@@ -7,7 +7,8 @@ import copy
 
 from quorate.language.database import serializable
 from quorate.language.database.dialects import sqlite
-from quorate.language.database.program_points import IDLE, TransactionStep
+from quorate.language.database.frontend.split_transaction import TransactionSplitter
+from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.inserts import InsertWriter
@@ -52,11 +53,23 @@ class StatementWriter(InsertWriter):
             statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
             name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
             steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
+        if self.can_pause():
+            guard = self.emit(*guards, "require_(self._waits[W] is None)")
+            statements = copy.deepcopy([*guard, *title, *setup, *_PausingWriter(splitter, self.point).body()])
+            choices = {NEXT_ROW: self.table.id} if self.has_unordered_rows() else {}
+            name = f"{label}_delayed"
+            steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
         if prologue is not None and (races := self.race_condition()):
             guard = self.emit(f"require_({pc_tests[0]} and {races})")
             statements = copy.deepcopy([*guard, *prologue, *self.emit_possible_abort()])
             steps.append(TransactionStep(f"{label}_raced", arguments, statements, self.node, is_plan_dependent=True))
         return steps
+
+    def can_pause(self) -> bool:
+        """Return True for a PostgreSQL statement that may replace a row's unique key."""
+        query = self.query
+        is_update = query.op == "update" or (query.on_conflict == "update" and query.key is not None)
+        return is_update and self.table.name in self.splitter.locks.claimed_tables and self.sets_unique_column()
 
     def race_condition(self) -> str:
         """Return the condition under which a first statement may fail without waiting, or "" if it never does.
@@ -140,3 +153,32 @@ class StatementWriter(InsertWriter):
         else:
             effect = self.count_row()
         return self.emit("found_ = False") + self.fill(templates.scan_matches, EFFECT=effect)
+
+
+class _PausingWriter(StatementWriter):
+    """The generator of the step in which an update pauses. Every other path is disabled, as the main step has it.
+
+    Two updates that swap keys at the same moment have both removed their old key before either checks the new one.
+    """
+
+    pauses = True
+
+    def __init__(self, splitter: TransactionSplitter, point: ProgramPoint) -> None:
+        super().__init__(splitter, point)
+        self.done = self.emit("require_(False)")
+        self.failures = dict.fromkeys(self.failures, self.done)
+        self.scope = self.scope.bind(**{error.upper(): self.done for error in self.failures})
+
+    def wait_for(self, *_args: object, **_options: object) -> list[ast.stmt]:
+        return self.emit("require_(False)")
+
+    def emit_sql_hint(self) -> list[ast.stmt]:
+        """Emit nothing, because an INSERT records its SQL again when it resumes."""
+        return []
+
+    def body(self) -> list[ast.stmt]:
+        code = self.emit("require_(W not in self._checking)") if self.runs_checks else []
+        if self.query.op == "create":
+            return code + self.emit_insert() + self.done
+        is_due = f"r_ in self._{self.table.name}_todo[W]" + f" and r_ == {NEXT_ROW}" * self.has_unordered_rows()
+        return code + self.lock_rows(is_due) + self.done
