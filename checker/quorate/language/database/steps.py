@@ -141,8 +141,8 @@ def _split_prologue(splitter: TransactionSplitter) -> tuple[list[ast.stmt], Cont
 
 def _save_arguments(splitter: TransactionSplitter) -> list[ast.stmt]:
     """Emit the statements that store the method's arguments in state variables for later steps."""
-    assignments = (f"{splitter.state_var(name)} = {name}" for name in splitter.extra_args)
-    return [stmt for source in assignments for stmt in splitter.emit(source, splitter.tree)]
+    sources = {f"{splitter.state_var(name)} = V": parse_expr(name, splitter.tree) for name in splitter.extra_args}
+    return [stmt for source, value in sources.items() for stmt in splitter.emit(source, splitter.tree, V=value)]
 
 
 def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:

@@ -69,3 +69,19 @@ def test_a_local_or_a_table_may_be_named_like_a_placeholder_of_a_loop(tmp_path, 
     while len(state.done) < 3:
         state = next(step.state for step in model.transitions(state))
     assert state.total == (1 + 2) + (0 + 1 + 2) + 2
+
+
+def test_an_argument_may_be_named_like_the_placeholder_of_the_client():
+    class Setter(Model):
+        Client = Node(1)
+        rows = table(Record(n=Int(0, 2)), id=Int(1, 1))
+
+        @transaction(c=Client, W=Int(2, 2))
+        def put(self, c, W):  # noqa: N803
+            self.rows.update(n=W)
+
+    model = Setter()
+    [state] = model.initial_states()
+    [update] = model.transitions(state)
+    [commit] = model.transitions(update.state)
+    assert commit.state.rows[1].n == 2

@@ -3,30 +3,15 @@
 from __future__ import annotations
 
 import ast
+import copy
 
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.foreign_keys import as_foreign_key
+from quorate.language.database.frontend import templates
 from quorate.language.database.frontend.method_scope import UNKNOWN
 from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.database.queries import COLUMN_METHODS, LOOKUPS
-from quorate.language.transform.text_templates import parse_statements
-
-GET_OR_CREATE = """
-try:
-    {row} = {rows}.get({lookups})
-    {found}
-except DoesNotExist:
-    try:
-        with {db}.atomic():
-            {row} = {table}.create({values})
-        {created}
-    except IntegrityError:
-        try:
-            {row} = {rows}.get({lookups})
-        except DoesNotExist:
-            raise IntegrityError
-        {found}
-"""
+from quorate.language.transform.templates import TemplateScope
 
 
 class ShorthandRewriter(ast.NodeTransformer):
@@ -126,17 +111,25 @@ def expand_get_or_create(parser: QueryParser, node: ast.stmt, self_name: str) ->
             message = "this argument of .get_or_create() may change between its statements"
             raise parser.error("Q704", message, value, "assign it to another local first")
     values = {name: value for name, value in lookups.items() if "__" not in name} | defaults
-    source = GET_OR_CREATE.format(
-        row=f"{table.name}_row_" if row == "_" else row,
-        rows=ast.unparse(call.func.value),
-        table=f"{self_name}.{table.name}",
-        db=f"{self_name}.db",
-        lookups=_format_keywords(lookups),
-        values=_format_keywords(values),
-        found="pass" if flag == "_" else f"{flag} = False",
-        created="pass" if flag == "_" else f"{flag} = True",
+    scope = TemplateScope(node, {"self": self_name, "NAME": f"{table.name}_row_" if row == "_" else row})
+    rows = call.func.value
+
+    def get() -> list[ast.stmt]:
+        # Later passes rewrite the arguments in place, so each query needs its own copy.
+        return scope.statements(templates.get_row, ROWS=copy.deepcopy(rows), LOOKUPS=copy.deepcopy(lookups))
+
+    def set_flag(*, is_created: bool) -> list[ast.stmt]:
+        return [] if flag == "_" else scope.statements(templates.assign, NAME=flag, VALUE=is_created)
+
+    return scope.statements(
+        templates.get_or_create,
+        GET=get() + set_flag(is_created=False),
+        GET_AGAIN=get(),
+        FOUND=set_flag(is_created=False),
+        CREATED=set_flag(is_created=True),
+        TABLE=table.name,
+        VALUES=values,
     )
-    return parse_statements(source, node)
 
 
 def _parse_defaults(parser: QueryParser, node: ast.expr | None) -> dict[str, ast.expr]:
@@ -147,10 +140,6 @@ def _parse_defaults(parser: QueryParser, node: ast.expr | None) -> dict[str, ast
         if all(isinstance(name, str) and name.isidentifier() for name in names):
             return dict(zip(map(str, names), node.values, strict=True))
     raise parser.error("Q704", "defaults= must be a dict of column names", node, 'write defaults={"status": ...}')
-
-
-def _format_keywords(arguments: dict[str, ast.expr]) -> str:
-    return ", ".join(f"{name}={ast.unparse(value)}" for name, value in arguments.items())
 
 
 def _chain_arguments(node: ast.expr) -> list[ast.expr]:

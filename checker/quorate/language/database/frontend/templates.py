@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.language.database.declarations import DoesNotExist, MultipleObjectsReturned
+from quorate.language.database.declarations import DoesNotExist, IntegrityError, MultipleObjectsReturned
 from quorate.language.database.step_globals import in_sql_, title_
 from quorate.language.transform.templates import Block, template
 
@@ -49,6 +49,36 @@ def only_row(self: Any, ROWS: Any, STORE: Block) -> None:
 def store_row(ROWS: Any, r_: Any) -> None:
     """Assign the current row to the local NAME."""
     NAME = ROWS[r_]  # noqa: F841
+
+
+@template
+def assign(VALUE: Any) -> None:
+    """Assign a value to the local NAME."""
+    NAME = VALUE  # noqa: F841
+
+
+@template
+def get_row(ROWS: Any, LOOKUPS: Any) -> None:
+    """Assign the only matching row of the query set ROWS to the local NAME."""
+    NAME = ROWS.get(**LOOKUPS)  # noqa: F841
+
+
+@template
+def get_or_create(self: Any, VALUES: Any, GET: Block, CREATED: Block, GET_AGAIN: Block, FOUND: Block) -> None:
+    """Fetch a row or insert it, and fetch it again if another client inserted it first, as Django does."""
+    try:
+        GET()
+    except DoesNotExist:
+        try:
+            with self.db.atomic():
+                NAME = self.TABLE.create(**VALUES)  # noqa: F841
+            CREATED()
+        except IntegrityError:
+            try:
+                GET_AGAIN()
+            except DoesNotExist:
+                raise IntegrityError  # noqa: B904
+            FOUND()
 
 
 @template

@@ -13,6 +13,7 @@ from quorate.language.database.queries import ADVISORY_TABLE
 from quorate.language.database.statements import templates
 from quorate.language.database.statements.inserts import InsertWriter
 from quorate.language.database.statements.row_locks import NEXT_ROW
+from quorate.language.transform.text_templates import parse_expr
 
 
 class StatementWriter(InsertWriter):
@@ -41,15 +42,18 @@ class StatementWriter(InsertWriter):
             setup = self.fill(templates.start_or_resume, IS_WAITING=self.expr(waiting), START=setup)
         arguments = splitter.extra_args if prologue is not None else ()
         guards = [f"require_({' or '.join(pc_tests)})"]
+        values = {f"ARGUMENT{index}": parse_expr(name, self.node) for index, name in enumerate(arguments)}
         if len(pc_tests) > 1:
-            same_args = (f"{name} == {splitter.state_var(name)}" for name in arguments)
+            same_args = (
+                f"{value} == {splitter.state_var(name)}" for value, name in zip(values, arguments, strict=True)
+            )
             guards += [f"require_({pc_tests[0]} or {test})" for test in same_args]
         title = self.emit(f'title_(self, "{self.heading()}")')
-        statements = [*self.emit(*guards), *title, *setup, *body, *self.done]
+        statements = [*self.emit(*guards, **values), *title, *setup, *body, *self.done]
         choices = {serializable.WITNESS: self.table.id} if self.tracking and self.tracking.needs_witness else {}
         steps = [TransactionStep(label, arguments, statements, self.node, choices)]
         if self.has_unordered_rows():
-            guard = self.emit(*guards, "require_(self._waits[W] is None)")
+            guard = self.emit(*guards, "require_(self._waits[W] is None)", **values)
             statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
             name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
             steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
