@@ -248,7 +248,8 @@ def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> di
         prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
         if step.is_plan_dependent:
             events = {"reordered": "row order", "deadlocked": "deadlock", "delayed": "delay"}
-            event = events.get(step.name.rpartition("_")[2], "abort")
+            events |= {"aborted": "abort", "raced": "abort"}
+            event = events.get(step.name.rpartition("_")[2], "locking")
             prefix = f"possible {event} at {prefix}"
         label = f"{prefix}line {step.node.lineno} in {splitter.name}"
         counts[label] += 1

@@ -1,7 +1,7 @@
 """The indexes that InnoDB creates implicitly: on the primary key, on unique columns and on foreign keys.
 
 A query that fixes the value of an indexed column scans only the rows with that value. Any other query scans all rows in
-id order.
+id order. Where the optimizer has a choice, `index_plans` lists the alternatives.
 """
 
 from __future__ import annotations
@@ -41,6 +41,53 @@ class IndexLookup:
     comparison: ast.Compare
 
 
+@dataclass(frozen=True)
+class IndexPlan:
+    """A way to answer a query by scanning the index on the columns `key`."""
+
+    key: tuple[str, ...]
+    tests: list[ast.expr]
+    """The conjuncts that an entry of the index decides."""
+    range_tests: list[ast.expr]
+    """The conjuncts on the first column, which bound the scan."""
+    is_covering: bool
+    """True if the query takes shared locks on the index entries alone, because it needs no other column."""
+
+
+def secondary_keys(table: DatabaseTable) -> list[tuple[str, ...]]:
+    """Return the columns of each secondary index."""
+    references = [(column,) for column, kind in table.columns.items() if as_foreign_key(kind) is not None]
+    return list(dict.fromkeys([*map(tuple, table.unique), *references]))
+
+
+def index_plans(where: ast.expr, table: DatabaseTable, shared_columns: set[str] | None) -> list[IndexPlan]:
+    """Return the index scans that the optimizer chooses from, or none if an equality leaves it no choice.
+
+    `shared_columns` are the columns that the query returns, if it takes shared locks.
+    """
+    tests = [(test, _columns(test)) for test in _all_conjuncts(where)]
+    fixed = {column for test, columns in tests for column in columns if _is_equality(test)}
+    plans = []
+    for key in [("id",), *secondary_keys(table)]:
+        stored = {"id", *key}
+        range_tests = [test for test, columns in tests if columns == {key[0]}]
+        is_covering = key != ("id",) and shared_columns is not None and shared_columns | _columns(where) <= stored
+        # A row that the query fixes by its id is never searched for in another index, unless that fixes it too.
+        if "id" in fixed and not fixed.issuperset(key):
+            continue
+        # Rows are returned in id order, so only a query that returns none scans a whole secondary index.
+        if range_tests or (is_covering and not shared_columns):
+            plans.append(
+                IndexPlan(key, [test for test, columns in tests if columns <= stored], range_tests, is_covering)
+            )
+    match plans:
+        case [IndexPlan(_, _, [ast.Compare(ast.Name(), [ast.In()])])]:
+            return []
+        case [IndexPlan(key, is_covering=False)] if key[0] in fixed:
+            return []
+    return plans
+
+
 def table_indexes(table: DatabaseTable) -> list[TableIndex]:
     """Return the indexes of a table in order of preference: primary key, unique, then non-unique."""
     unique = {key[0] for key in table.unique if len(key) == 1}
@@ -70,12 +117,35 @@ def find_composite_prefix(where: object, table: DatabaseTable) -> dict[str, ast.
 
 
 def _conjuncts(where: object) -> Iterator[ast.Compare]:
-    """Yield the comparisons that are top-level conjuncts of a condition."""
+    """Return the comparisons that are top-level conjuncts of a condition."""
+    return (test for test in _all_conjuncts(where) if isinstance(test, ast.Compare))
+
+
+def _all_conjuncts(where: object) -> Iterator[ast.expr]:
     if isinstance(where, ast.BoolOp) and isinstance(where.op, ast.And):
         for operand in where.values:
-            yield from _conjuncts(operand)
-    elif isinstance(where, ast.Compare):
+            yield from _all_conjuncts(operand)
+    elif isinstance(where, ast.expr):
         yield where
+
+
+def _columns(test: ast.expr) -> set[str]:
+    """Return the columns that a condition reads, including the id."""
+    columns = set()
+    for node in ast.walk(test):
+        match node:
+            case ast.Name("r_"):
+                columns.add("id")
+            case ast.Attribute(ast.Name("row_"), column):
+                columns.add(column)
+    return columns
+
+
+def _is_equality(test: ast.expr) -> bool:
+    match test:
+        case ast.Compare(ast.Name() | ast.Attribute(), [ast.Eq()], [value]):
+            return not reads_row(value)
+    return False
 
 
 def _can_use_index(comparison: ast.Compare, index: TableIndex) -> bool:

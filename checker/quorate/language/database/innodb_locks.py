@@ -21,9 +21,11 @@ def lock_methods(table: TemplateScope, indexes: Iterable[TableIndex]) -> Iterato
         if index.is_unique:
             yield scope.function(define_has_id if index.column == "id" else define_has_value)
             yield scope.function(define_lock_gap)
+            yield scope.function(define_lock_value)
         else:
             yield scope.function(define_has_entry)
             yield scope.function(define_lock_gap_nonunique)
+            yield scope.function(define_lock_value_nonunique)
         in_gap = scope.expression(in_unique_gap if index.is_unique else in_nonunique_gap)
         if index.is_nullable:
             in_gap = scope.expression(in_nullable_gap, IN_GAP=in_gap)
@@ -162,6 +164,27 @@ def define_lock_gap_nonunique(Any: Any, NULLS: Block) -> None:
                     is_open = True
             if s == value:
                 is_behind = True
+
+
+@template
+def define_lock_value(Any: Any) -> None:
+    """Lock the narrowest gap that contains a value, as if unpurged entries surrounded it."""
+
+    def _TABLE_lock_value_COLUMN(self: Any, w: Any, value: Any, only_below: Any) -> None:
+        for s in self._TABLE_any_COLUMN:
+            if s == value and not only_below:
+                self._TABLE_gap_COLUMN[w].add(s)
+
+
+@template
+def define_lock_value_nonunique(Any: Any) -> None:
+    """Lock the narrowest gap of a non-unique index that contains all entries with a value."""
+
+    def _TABLE_lock_value_COLUMN(self: Any, w: Any, value: Any, only_below: Any) -> None:
+        for s in self._TABLE_any_COLUMN:
+            for r in self.TABLE_id:
+                if s == value and not only_below:
+                    self._TABLE_gap_COLUMN[w][s].add(r)
 
 
 @template

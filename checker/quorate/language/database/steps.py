@@ -13,7 +13,7 @@ from quorate.language.database.program_points import IDLE, ProgramPoint, Transac
 from quorate.language.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.database.reference_checks import CheckQueue
 from quorate.language.database.statements import templates
-from quorate.language.database.statements.innodb import InnodbWriter
+from quorate.language.database.statements.innodb_variants import InnodbStepsWriter
 from quorate.language.database.statements.writer import StatementWriter
 from quorate.language.database.step_globals import in_sql_, require_, title_
 from quorate.language.transform.continuations import Continuation
@@ -110,7 +110,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
 
 
 def _make_writer(splitter: TransactionSplitter, point: ProgramPoint) -> StatementWriter:
-    return (InnodbWriter if splitter.isolation.locks_scans else StatementWriter)(splitter, point)
+    return (InnodbStepsWriter if splitter.isolation.locks_scans else StatementWriter)(splitter, point)
 
 
 def _split_prologue(splitter: TransactionSplitter) -> tuple[list[ast.stmt], Continuation]:

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.language.database import innodb_locks, serializable, shared_locks
+from quorate.language.database import innodb_locks, innodb_uncertainty, serializable, shared_locks
 from quorate.language.database import transaction_templates as templates
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.dialects import sqlite
@@ -92,6 +92,7 @@ class _HelperWriter:
             yield table.function(templates.define_read, VIEW=view, COMMITTED=table.expression(version))
         if self.traits.locks_scans:
             yield from innodb_locks.lock_methods(table, table_indexes(self.tables[name]))
+            yield from innodb_uncertainty.methods(table, self.tables[name])
 
     def savepoint_methods(self, number: int) -> Iterator[ast.FunctionDef]:
         saved = f"saved{number}"
@@ -165,6 +166,7 @@ class _HelperWriter:
                 code += table.statements(shared_locks.release_readers)
             if traits.locks_scans:
                 code += innodb_locks.emit_lock_release(table, table_indexes(self.tables[name]))
+                code += innodb_uncertainty.emit_release(table, self.tables[name])
         if traits.waits_for_several and traits.locks_scans:
             code += self.scope.statements(shared_locks.pass_on_waits)
         code += self.end_waits()

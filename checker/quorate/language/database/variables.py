@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from quorate.language.collections import Map, Set
+from quorate.language.database import innodb_uncertainty
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.foreign_keys import ForeignKeys
 from quorate.language.database.innodb_indexes import table_indexes
@@ -64,6 +65,8 @@ class DatabaseVariables:
             request = Record(row=table.id, writes=Bool())
             self.declare(f"_{name}_asked", request)
             self.declare_server_var(f"_{name}_asks", Map(self.client, Option(request), init=None))
+            for variable, kind in innodb_uncertainty.declarations(table, self.client):
+                self.declare_server_var(variable, kind)
             for index in table_indexes(table):
                 self.declare(f"_{name}_any_{index.column}", index.type)
                 gap: Declaration = Set(index.type) if index.is_unique else Map(index.type, Set(table.id))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import copy
+import functools
 from collections.abc import Iterable
 
 from quorate.language.database.conditions import conjoin, is_null
@@ -13,15 +14,20 @@ from quorate.language.database.innodb_indexes import (
     TableIndex,
     find_composite_prefix,
     find_index_lookup,
+    index_plans,
+    secondary_keys,
     table_indexes,
 )
 from quorate.language.database.program_points import ProgramPoint
 from quorate.language.database.statements import innodb_templates, templates
 from quorate.language.database.statements.writer import StatementWriter
+from quorate.language.transform.templates import TemplateScope
 
 
 class InnodbWriter(StatementWriter):
     """The generator of one SQL statement's step, for MySQL and MariaDB."""
+
+    gap_extent = "gap"
 
     def __init__(self, splitter: TransactionSplitter, point: ProgramPoint) -> None:
         super().__init__(splitter, point)
@@ -31,10 +37,129 @@ class InnodbWriter(StatementWriter):
         """The column values with which the statement searches a multi-column index, if it does."""
         if self.lookup is not None and (self.lookup.index.is_unique or len(self.prefix) < 2):
             self.prefix = {}
+        self.keys = secondary_keys(self.table)
+        returned = set() if self.query.op in ("count", "exists") else {*self.table.columns}
+        is_search = not self.query.is_read_only and self.query.op != "create"
+        self.plans = index_plans(self.where, self.table, returned if self.is_shared else None) if is_search else []
+        """The index scans that the optimizer may use instead of the ordinary scan."""
         if self.prefix and splitter.isolation.locks_gaps and not self.query.is_read_only:
             message = "the gap locks of a search in a multi-column unique index are not modeled"
             hint = 'select the row by its id, or use the isolation level "read committed"'
             raise splitter.parser.error("Q704", message, self.node, hint)
+
+    @functools.cached_property
+    def scope(self) -> TemplateScope:
+        return super().scope.bind(EXTENT=self.gap_extent)
+
+    # -- uncertain locks; see `innodb_uncertainty.py`
+
+    def body(self) -> list[ast.stmt]:
+        return self.emit_uncertainty() + super().body()
+
+    def searches_secondary_index(self) -> bool:
+        return bool(self.prefix) or (self.lookup is not None and self.lookup.index.column != "id")
+
+    def locks_index_gaps(self) -> bool:
+        return self.splitter.isolation.locks_gaps and self.lookup is not None
+
+    def changed_keys(self) -> list[tuple[str, ...]]:
+        """Return the secondary indexes whose entries the statement may change."""
+        return [key for key in self.keys if self.query.op == "delete" or {*key} & {*self.query.values}]
+
+    def neighbors(self) -> list[str]:
+        """Return the tables in which the statement's foreign key checks take locks."""
+        references, name = self.splitter.references, self.table.name
+        if self.query.op == "delete":
+            return [child for child, _ in references.children(name)]
+        return [parent for column, parent in references.parents(name) if column in self.query.values]
+
+    def make_uncertain(self, *reasons: str, **parts: ast.expr) -> list[ast.stmt]:
+        """Emit the code that marks the clients as uncertain if one of `reasons` holds. `@` stands for `self._table`."""
+        source = " or ".join(f"({reason})" for reason in reasons).replace("@", f"self._{self.table.name}")
+        return self.fill(innodb_templates.make_uncertain, CONDITION=self.expr(source, **parts))
+
+    def emit_uncertainty(self) -> list[ast.stmt]:
+        """Emit the tests for uncertain locks that run whenever the statement starts or resumes."""
+        if self.query.is_read_only:
+            return []
+        name, lookup = self.table.name, self.lookup
+        if self.plans:
+            return self.emit(f"self._{name}_make_uncertain(W)", f"self._{name}_anywhere.add(W)")
+        rows, ids = f"self.{name}", f"for r_ in self.{name}_id"
+        # The row that the statement waited for is gone, but the lock on its record or gap was granted.
+        reasons = [f"@_asks[W] is not None and {rows}[@_asks[W].row] is None"]
+        parts: dict[str, ast.expr] = {}
+        is_inserting = f"any({rows}[r_] is None and @_new[r_] is not None and @_lock[r_] != W {ids})"
+        if self.changed_keys():
+            reasons.append("@_has_dead and @_meets_gaps(W)")
+        if self.query.op == "create":
+            reasons.append("len(@_dead) > 0 and @_meets_gaps(W)")
+            if self.query.key is not None:
+                parts["KEY"] = self.splitter.lower_locals(self.query.key)
+                reasons.append(f"any(r_ == KEY and (r_ in @_dead or ({rows}[r_] is None and @_has_id(r_))) {ids})")
+        elif lookup is not None and lookup.index.has_key_locks:
+            column, parts["VALUE"] = lookup.index.column, lookup.comparison.comparators[0]
+            reasons.append(f"any(s_ == VALUE for s_ in @_dead_{column})")
+            is_absent = f"not any(s_ == VALUE and @_has_{column}(s_) for s_ in @_any_{column})"
+            reasons.append(f"{is_absent} and (@_has_dead or {is_inserting})")
+            if lookup.index.is_nullable:
+                reasons.append("VALUE == None")
+        elif self.searches_secondary_index():
+            # The model has no locks on the entries of such an index, which are held while waiting for a row.
+            parts["ENTRY"] = InnodbWriter.is_scanned(self)
+            reasons += ["@_has_dead", is_inserting, f"any(ENTRY and @_in_the_way(W, r_, True) is not None {ids})"]
+        elif self.splitter.isolation.locks_gaps:
+            parts["ENTRY"] = InnodbWriter.is_scanned(self)
+            is_near = "r_ in @_dead" if lookup is None else f"len(@_dead) > 0 or {is_inserting}"
+            reasons.append(f"any(ENTRY and {rows}[r_] is None and ({is_near}) {ids})")
+        return self.make_uncertain(*reasons, **parts)
+
+    def possible_wait(self, stage: str) -> list[ast.stmt]:
+        """Emit nothing. `innodb_variants.py` inserts a wait at one stage of the statement."""
+        return []
+
+    def enters_gap(self) -> ast.expr:
+        """Return the condition that gap locks on a new row's id block the INSERT."""
+        return self.expr("True")
+
+    def note_duplicates(self, row: str = "r_") -> list[ast.stmt]:
+        """Emit the test for an entry, live or not, with a new unique key. The check then locks neighboring entries."""
+        name, reasons = self.table.name, list[str]()
+        for key in self.table.unique:
+            if not {*key} & {*self.query.values}:
+                continue
+            versions = (f"self.{name}[s_]", "@_new[s_].row")
+            old, new = (" and ".join([f"{v} is not None", *(f"{v}.{c} == new_.{c}" for c in key)]) for v in versions)
+            # MariaDB skips the check of a NULL, but not that of a key which contains one.
+            is_known = f"new_.{key[0]} is not None and " if len(key) == 1 else ""
+            others = f"any(s_ != {row} and (({old}) or (@_new[s_] is not None and {new})) for s_ in self.{name}_id)"
+            has_values = any((index.column,) == key for index in self.indexes)
+            is_dead = f"any(s_ == new_.{key[0]} for s_ in @_dead_{key[0]})" if has_values else "@_has_dead"
+            reasons += [is_known + others, is_dead]
+        return self.make_uncertain(*reasons) if reasons else []
+
+    def key_changes(self, key: tuple[str, ...]) -> ast.expr:
+        """Return the condition that the statement removes the entry of `row_` from an index."""
+        return self.expr("True" if self.query.op == "delete" else " or ".join(f"new_.{c} != row_.{c}" for c in key))
+
+    def note_removal(self, row: str) -> list[ast.stmt]:
+        """Emit the code that records the index entries that a write leaves for the purge."""
+        name = self.table.name
+        code = self.emit(f"self._{name}_dead.add({row})") if self.query.op == "delete" else []
+        for key in self.changed_keys():
+            # Entries that the transaction itself created stay locked, although no version of the row has them.
+            note = self.make_uncertain(f"@_new[{row}] is not None") + self.emit(f"self._{name}_has_dead = True")
+            code += self.fill(templates.run_if, CONDITION=self.key_changes(key), BODY=note)
+        for index in self.changed_indexes():
+            if index.has_key_locks:
+                is_new = self.key_changes((index.column,))
+                code += self.fill(innodb_templates.note_removed_value, COLUMN=index.column, IS_NEW=is_new)
+        return code
+
+    def write_row(self, content: str, title: list[str]) -> list[ast.stmt]:
+        return self.note_removal("r_") + super().write_row(content, title)
+
+    # -- waits and scans
 
     def uses_snapshot(self) -> bool:
         """Return True only for a nonlocking read, since writes and locking reads see the latest rows."""
@@ -50,13 +175,19 @@ class InnodbWriter(StatementWriter):
         """Emit a wait for the lock holder in `holder_`. The arguments are those of `wait_for`."""
         return self.wait_for("holder_", row, table, others=others)
 
+    def wait_in_index(self, row: str = "r_", table: str | None = None, *, others: str = "") -> list[ast.stmt]:
+        """Emit a wait in the middle of a write, which leaves some of the row's index entries changed."""
+        mark = self.emit(f"self._{self.table.name}_make_uncertain(W)") if self.changed_keys() else []
+        return mark + self.wait_for_holder(row, table, others=others)
+
     def wait_for_gap(self, index: TableIndex, value: str, row: str = "r_") -> list[ast.stmt]:
         """Emit a wait for all the clients that have locked the gap into which the current row's `value` falls."""
         gaps = f"self._{self.table.name}_gap_{index.column}[u_]"
         others = f"{value} in {gaps}" if index.is_unique else f"{row} in {gaps}[{value}]"
         if index.is_nullable:
             others = f"({row} in self._{self.table.name}_nullgap_{index.column}[u_] if {value} is None else {others})"
-        return self.wait_for("holder_", others=others, lock=f"on {self.table.name}.{index.column} (gap lock)")
+        mark = [] if index.column == "id" else self.emit(f"self._{self.table.name}_make_uncertain(W)")
+        return mark + self.wait_for("holder_", others=others, lock=f"on {self.table.name}.{index.column} (gap lock)")
 
     def wait_for_row(self, row: str, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that queues a lock request for a row and blocks the client."""
@@ -77,23 +208,17 @@ class InnodbWriter(StatementWriter):
 
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the scan that locks and processes the latest rows one by one."""
-        query, lookup, locks_gaps = self.query, self.lookup, self.splitter.isolation.locks_gaps
-        writes = not self.is_shared
+        lookup, writes = self.lookup, not self.is_shared
         wait = self.wait_for_row("r_", writes=writes)
         on_locked = self.on_locked(wait)
-        if not locks_gaps and query.op == "update" and lookup is None and not self.prefix:
+        if self.is_semi_consistent():
             on_locked = self.fill(innodb_templates.semi_consistent_read, WAIT=wait)
         lock = self.take_lock(writes=writes)
-        # A row found through a unique index stays locked even if the rest of the condition fails.
-        keeps_lock = locks_gaps or (
-            lookup is not None
-            and lookup.index.is_unique
-            and (lookup.index.has_key_locks or query.op not in ("update", "delete"))
-        )
+        keeps_lock = self.keeps_lock()
         scan = self.fill(
             innodb_templates.locking_scan,
             ENTRY=self.is_scanned(),
-            GAP=self.emit(f"self._{self.table.name}_gap_id[W].add(r_)") if locks_gaps and lookup is None else [],
+            GAP=self.lock_row_gap(),
             FIND_HOLDER=self.find_holder(writes=writes),
             ON_LOCKED=on_locked,
             CHANGED=self.check_unchanged("r_"),
@@ -101,7 +226,25 @@ class InnodbWriter(StatementWriter):
             LOCK_MATCH=self.or_pass([] if keeps_lock else lock),
             EFFECT=self.row_effect(),
         )
-        return self.with_gap_locks(scan, lookup) if locks_gaps and lookup is not None else scan
+        return self.with_gap_locks(scan, lookup) if lookup is not None and self.locks_index_gaps() else scan
+
+    def is_semi_consistent(self) -> bool:
+        """Return True if the scan skips a locked row whose committed version does not match."""
+        is_full_scan = self.lookup is None and not self.prefix
+        return not self.splitter.isolation.locks_gaps and self.query.op == "update" and is_full_scan
+
+    def keeps_lock(self) -> bool:
+        """Return True if a scanned row stays locked even if it does not match, as when a unique index finds it."""
+        return self.splitter.isolation.locks_gaps or (
+            self.lookup is not None
+            and self.lookup.index.is_unique
+            and (self.lookup.index.has_key_locks or self.query.op not in ("update", "delete"))
+        )
+
+    def lock_row_gap(self) -> list[ast.stmt]:
+        """Emit the gap lock that a scan of the primary key takes at the current id."""
+        is_locked = self.splitter.isolation.locks_gaps and self.lookup is None
+        return self.emit(f"self._{self.table.name}_gap_id[W].add(r_)") if is_locked else []
 
     def is_scanned(self) -> ast.expr:
         """Return the condition that the scan visits the current row."""
@@ -144,7 +287,7 @@ class InnodbWriter(StatementWriter):
     def row_effect(self) -> list[ast.stmt]:
         """Emit the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
         if self.query.op == "delete":
-            return self.wait_for_keys() + super().row_effect()
+            return self.possible_wait("index") + self.wait_for_keys() + super().row_effect()
         return super().row_effect()
 
     def new_values(self) -> dict[str, ast.expr]:
@@ -160,8 +303,9 @@ class InnodbWriter(StatementWriter):
         """Emit an INSERT: check that the id and its gap are free, insert the row, then check the other constraints."""
         query = self.query
         is_upsert = query.on_conflict == "update"
-        claim_id = self.fill(
+        claim_id = self.possible_wait("id") + self.fill(
             innodb_templates.claim_id,
+            ENTERS_GAP=self.enters_gap(),
             WRITES=is_upsert,
             WAIT=self.wait_for_gap(self.indexes[0], "r_"),
             WAIT_FOR_ROW=self.wait_for_row("r_", writes=is_upsert),
@@ -193,8 +337,9 @@ class InnodbWriter(StatementWriter):
             ROW=row,
             WAIT_FOR_ROW=self.wait_for_row(row, writes=True),
             MERGED=self.merged_row(),
-            WAIT_FOR_KEYS=self.wait_for_keys(),
-            CLASH=self.check_unique(self.table.unique) if row == "r_" else [],
+            WAIT_FOR_KEYS=self.note_duplicates(row) + self.possible_wait("upsert") + self.wait_for_keys(row),
+            NOTE_REMOVAL=self.note_removal(row),
+            CLASH=super().check_unique(self.table.unique) if row == "r_" else [],
             CHECK_PARENTS=self.check_parents(row),
         )
 
@@ -206,16 +351,17 @@ class InnodbWriter(StatementWriter):
         """Return the condition that the statement changes `column`. If `has_old_row`, it overwrites `row_`."""
         return self.expr(f"new_.{column} != row_.{column}" if has_old_row else "True")
 
-    def wait_for_keys(self) -> list[ast.stmt]:
-        """Emit waits for locks on the unique keys that the statement removes from the current row."""
+    def wait_for_keys(self, row: str = "r_") -> list[ast.stmt]:
+        """Emit waits for locks on the index entries that the statement removes from a row."""
         indexes = [index for index in self.changed_indexes() if index.has_key_locks]
         code: list[ast.stmt] = []
         for index in indexes:
             is_new = self.value_changes(index.column, has_old_row=self.query.op != "delete")
-            block = self.wait_for_holder(
-                others=f"row_.{index.column} in self._{self.table.name}_keys_{index.column}[u_]"
-            )
+            block = self.wait_in_index(others=f"row_.{index.column} in self._{self.table.name}_keys_{index.column}[u_]")
             code += self.fill(innodb_templates.wait_for_key, COLUMN=index.column, IS_NEW=is_new, WAIT=block)
+        for key in self.changed_keys():
+            scope = self.scope.bind(ROW=row, PINS=f"pins{self.keys.index(key)}", IS_NEW=self.key_changes(key))
+            code += scope.statements(innodb_templates.wait_for_pins, WAIT=self.wait_for("v_", row))
         return code
 
     def check_unique(
@@ -223,7 +369,12 @@ class InnodbWriter(StatementWriter):
     ) -> list[ast.stmt]:
         """Emit the unique checks, preceded in an UPDATE by waits for locks on the old key values."""
         waits = self.wait_for_keys() if self.query.op == "update" else []
-        return waits + super().check_unique(constraints, on_duplicate)
+        return (
+            self.note_duplicates()
+            + self.possible_wait("index")
+            + waits
+            + super().check_unique(constraints, on_duplicate)
+        )
 
     def check_key(self, columns: tuple[str, ...], on_duplicate: list[ast.stmt]) -> list[ast.stmt]:
         [column, *others] = columns
@@ -264,7 +415,7 @@ class InnodbWriter(StatementWriter):
             COLUMN=column,
             IS_NEW=self.value_changes(column, has_old_row=has_old_row),
             CHANGED=self.check_unchanged("p_", parent),
-            WAIT=self.wait_for_holder("p_", parent),
+            WAIT=self.wait_in_index("p_", parent),
         )
 
     def check_orphans(self) -> list[ast.stmt]:
@@ -272,7 +423,7 @@ class InnodbWriter(StatementWriter):
         code: list[ast.stmt] = []
         for child, column in self.splitter.references.children(self.table.name):
             code += self.fill(
-                innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_for_holder("c_", child)
+                innodb_templates.check_orphans, CHILD=child, COLUMN=column, WAIT=self.wait_in_index("c_", child)
             )
         return code
 

@@ -1,5 +1,8 @@
 # ruff: noqa: F841, N803, SIM300
-"""Templates for SQL statements under InnoDB. WAIT blocks the client on the lock holder in `holder_`."""
+"""Templates for SQL statements under InnoDB. WAIT blocks the client on the lock holder in `holder_`.
+
+EXTENT is `gap` to lock a whole gap, or `value` to lock only the part that the statement searches for.
+"""
 
 from __future__ import annotations
 
@@ -67,7 +70,7 @@ def lock_gap_if_absent(self: Any, W: Any, IS_MEANT: Any) -> None:
     """Lock the gap of each searched value that a unique index does not contain."""
     for s_ in self._TABLE_any_COLUMN:
         if IS_MEANT and not self._TABLE_has_COLUMN(s_):
-            self._TABLE_lock_gap_COLUMN(W, s_, False)
+            self._TABLE_lock_EXTENT_COLUMN(W, s_, False)
 
 
 @template
@@ -75,7 +78,7 @@ def lock_matching_gaps(self: Any, W: Any, IS_MEANT: Any) -> None:
     """Lock the gaps of the searched values in a non-unique index, to prevent phantom rows."""
     for s_ in self._TABLE_any_COLUMN:
         if IS_MEANT:
-            self._TABLE_lock_gap_COLUMN(W, s_, False)
+            self._TABLE_lock_EXTENT_COLUMN(W, s_, False)
 
 
 @template
@@ -85,7 +88,7 @@ def lock_null_gaps(self: Any, W: Any, VALUE: Any) -> None:
         for s_ in self.TABLE_id:
             self._TABLE_nullgap_COLUMN[W].add(s_)
         for s_ in self._TABLE_any_COLUMN:
-            self._TABLE_lock_gap_COLUMN(W, s_, True)
+            self._TABLE_lock_EXTENT_COLUMN(W, s_, True)
             break
 
 
@@ -197,12 +200,21 @@ def lock_duplicate(self: Any, W: Any, new_: Any, WAIT: Block) -> None:
     if holder_ is not None:
         WAIT()
     self._TABLE_keys_COLUMN[W].add(new_.COLUMN)
-    self._TABLE_lock_gap_COLUMN(W, new_.COLUMN, True)
+    self._TABLE_lock_EXTENT_COLUMN(W, new_.COLUMN, True)
 
 
 @template
 def claim_id(
-    self: Any, W: Any, r_: Any, WRITES: Any, WAIT_FOR_ROW: Block, CHANGED: Block, LOCK: Block, TAKEN: Block, WAIT: Block
+    self: Any,
+    W: Any,
+    r_: Any,
+    WRITES: Any,
+    ENTERS_GAP: Any,
+    WAIT_FOR_ROW: Block,
+    CHANGED: Block,
+    LOCK: Block,
+    TAKEN: Block,
+    WAIT: Block,
 ) -> None:
     """Check that the id of a new row is unused and that its gap is not locked."""
     if self._TABLE_has_id(r_):
@@ -214,8 +226,8 @@ def claim_id(
             LOCK()
             self._TABLE_asks[W] = None
             TAKEN()
+    holder_ = self._TABLE_gap_holder_id(W, r_, r_) if ENTERS_GAP else None
     self._TABLE_asks[W] = None
-    holder_ = self._TABLE_gap_holder_id(W, r_, r_)
     if holder_ is not None:
         WAIT()
 
@@ -262,6 +274,7 @@ def upsert(
     GONE: Any,
     WAIT_FOR_ROW: Block,
     WAIT_FOR_KEYS: Block,
+    NOTE_REMOVAL: Block,
     CLASH: Block,
     CHECK_PARENTS: Block,
 ) -> None:
@@ -278,6 +291,7 @@ def upsert(
     WAIT_FOR_KEYS()
     CLASH()
     CHECK_PARENTS()
+    NOTE_REMOVAL()
     self._TABLE_new[ROW] = self._TABLE_change(row=new_, fresh=fresh_, **GONE)
 
 
@@ -303,6 +317,84 @@ def insert_at_free_id(self: Any, W: Any, IN_SQL: Block, WRITE: Block) -> None:
             break
 
 
+# -- uncertain locks
+
+
+@template
+def make_uncertain(self: Any, W: Any, CONDITION: Any) -> None:
+    """Mark the clients with locks in the table as uncertain."""
+    if CONDITION:
+        self._TABLE_make_uncertain(W)
+
+
+@template
+def note_removed_value(self: Any, row_: Any, IS_NEW: Any) -> None:
+    """Record a value that a write removes from a unique index."""
+    for s_ in self._TABLE_any_COLUMN:
+        if IS_NEW and s_ == row_.COLUMN:
+            self._TABLE_dead_COLUMN.add(s_)
+
+
+@template
+def wait_for_pins(self: Any, W: Any, ROW: Any, IS_NEW: Any, WAIT: Block) -> None:
+    """Wait for shared locks on a row's entry in a secondary index before changing that entry."""
+    for v_ in self._Client:
+        if IS_NEW and v_ != W and ROW in self._TABLE_PINS[v_]:
+            WAIT()
+
+
+@template
+def is_not_reused(self: Any, W: Any, r_: Any) -> Any:
+    """Test that an INSERT cannot reuse a deleted record that it locked ahead of the holders of the gap."""
+    return not (
+        r_ in self._TABLE_dead
+        and (self._TABLE_lock[r_] == W or (self._TABLE_asks[W] is not None and self._TABLE_asks[W].row == r_))
+    )
+
+
+@template
+def any_version(self: Any, r_: Any, OLD: Any, NEW: Any) -> Any:
+    """Test the committed and the uncommitted version of a row."""
+    return OLD or (self._TABLE_is_written(r_) and NEW)
+
+
+@template
+def find_entry_writer(self: Any, W: Any, r_: Any, IS_SAME: Any) -> None:
+    """Find the client with an uncommitted change of the row's entry in a secondary index."""
+    holder_ = self._TABLE_lock[r_]
+    if (
+        holder_ == W
+        or not self._TABLE_is_written(r_)
+        or (self.TABLE[r_] is not None and self._TABLE_new[r_].row is not None and IS_SAME)
+    ):
+        holder_ = None
+
+
+@template
+def lock_all_ids(self: Any, W: Any) -> None:
+    """Block every INSERT."""
+    for s_ in self.TABLE_id:
+        self._TABLE_gap_id[W].add(s_)
+
+
+@template
+def pause_scan(self: Any, W: Any, r_: Any) -> None:
+    """End the step after the current row."""
+    self._TABLE_todo[W].discard(r_)
+    self._TABLE_asks[W] = None
+    self._doing[W] = self._Place.LABEL_waits
+    return
+
+
+@template
+def meet_possible_lock(IS_HERE: Any, MEET: Block, FIND_HOLDER: Block) -> None:
+    """Meet a possible lock at the chosen row, and only the known locks at the others."""
+    if IS_HERE:
+        MEET()
+    else:
+        FIND_HOLDER()
+
+
 # -- foreign keys
 
 
@@ -319,7 +411,8 @@ def lock_parent(self: Any, W: Any, new_: Any, IS_NEW: Any, WAIT: Block, CHANGED:
                 self._PARENT_asks[W] = None
                 CHANGED()
                 if self._PARENT_now(W, p_) is None:
-                    self._PARENT_lock_gap_id(W, p_, False)
+                    self._PARENT_make_uncertain(W)
+                    self._PARENT_lock_EXTENT_id(W, p_, False)
                     FOREIGN()
                 self._PARENT_share[p_].add(W)
 
@@ -327,6 +420,10 @@ def lock_parent(self: Any, W: Any, new_: Any, IS_NEW: Any, WAIT: Block, CHANGED:
 @template
 def check_orphans(self: Any, W: Any, r_: Any, WAIT: Block, FOREIGN: Block) -> None:
     """Fail if a child references the deleted row, and lock the gap against new references."""
+    if self._CHILD_has_dead or any(
+        self._CHILD_new[c_] is not None and self._CHILD_lock[c_] != W for c_ in self.CHILD_id
+    ):
+        self._CHILD_make_uncertain(W)
     for c_ in self.CHILD_id:
         was_ = self.CHILD[c_] is not None and self.CHILD[c_].COLUMN == r_
         if self._CHILD_is_written(c_) and self._CHILD_lock[c_] != W:
@@ -336,6 +433,7 @@ def check_orphans(self: Any, W: Any, r_: Any, WAIT: Block, FOREIGN: Block) -> No
                 WAIT()
         child_ = self._CHILD_now(W, c_)
         if child_ is not None and child_.COLUMN == r_:
-            self._CHILD_lock_gap_COLUMN(W, r_, True)
+            self._CHILD_make_uncertain(W)
+            self._CHILD_lock_EXTENT_COLUMN(W, r_, True)
             FOREIGN()
-    self._CHILD_lock_gap_COLUMN(W, r_, False)
+    self._CHILD_lock_EXTENT_COLUMN(W, r_, False)
