@@ -10,6 +10,7 @@ For a table `jobs`:
 
     _jobs_uncertain    the uncertain clients
     _jobs_anywhere     those of them that may have locked any row, because they had a choice of indexes
+    _jobs_may_wake     the clients in a possible wait, which a purge may end
     _jobs_dead         the deleted ids, whose records may be unpurged
     _jobs_dead_email   the values that were removed from the unique index on `email`
     _jobs_has_dead     whether an entry was removed from any secondary index
@@ -35,6 +36,7 @@ def declarations(table: DatabaseTable, client: Declaration) -> Iterator[tuple[st
     name = table.name
     yield f"_{name}_uncertain", Set(client, init=set())
     yield f"_{name}_anywhere", Set(client, init=set())
+    yield f"_{name}_may_wake", Set(client, init=set())
     yield f"_{name}_dead", Set(table.id, init=set())
     for index in table_indexes(table):
         if index.has_key_locks:
@@ -100,6 +102,7 @@ def end_uncertainty(self: Any, w: Any) -> None:
     """Unmark a client, and forget the deletions that were rolled back or overwritten."""
     self._TABLE_uncertain.discard(w)
     self._TABLE_anywhere.discard(w)
+    self._TABLE_may_wake.discard(w)
     for r in self.TABLE_id:
         if self.TABLE[r] is not None and self._TABLE_new[r] is None:
             self._TABLE_dead.discard(r)

@@ -83,8 +83,9 @@ class InnodbWriter(StatementWriter):
         if self.query.is_read_only:
             return []
         name, lookup = self.table.name, self.lookup
+        resume = self.emit(f"self._{name}_may_wake.discard(W)")
         if self.plans:
-            return self.emit(f"self._{name}_make_uncertain(W)", f"self._{name}_anywhere.add(W)")
+            return resume + self.emit(f"self._{name}_make_uncertain(W)", f"self._{name}_anywhere.add(W)")
         rows, ids = f"self.{name}", f"for r_ in self.{name}_id"
         # The row that the statement waited for is gone, but the lock on its record or gap was granted.
         reasons = [f"@_asks[W] is not None and {rows}[@_asks[W].row] is None"]
@@ -112,7 +113,7 @@ class InnodbWriter(StatementWriter):
             parts["ENTRY"] = InnodbWriter.is_scanned(self)
             is_near = "r_ in @_dead" if lookup is None else f"len(@_dead) > 0 or {is_inserting}"
             reasons.append(f"any(ENTRY and {rows}[r_] is None and ({is_near}) {ids})")
-        return self.make_uncertain(*reasons, **parts)
+        return resume + self.make_uncertain(*reasons, **parts)
 
     def possible_wait(self, stage: str) -> list[ast.stmt]:
         """Emit nothing. `innodb_variants.py` inserts a wait at one stage of the statement."""
@@ -128,13 +129,13 @@ class InnodbWriter(StatementWriter):
         for key in self.table.unique:
             if not {*key} & {*self.query.values}:
                 continue
-            versions = (f"self.{name}[s_]", "@_new[s_].row")
+            versions = (f"self.{name}[o_]", "@_new[o_].row")
             old, new = (" and ".join([f"{v} is not None", *(f"{v}.{c} == new_.{c}" for c in key)]) for v in versions)
             # MariaDB skips the check of a NULL, but not that of a key which contains one.
             is_known = f"new_.{key[0]} is not None and " if len(key) == 1 else ""
-            others = f"any(s_ != {row} and (({old}) or (@_new[s_] is not None and {new})) for s_ in self.{name}_id)"
+            others = f"any(o_ != {row} and (({old}) or (@_new[o_] is not None and {new})) for o_ in self.{name}_id)"
             has_values = any((index.column,) == key for index in self.indexes)
-            is_dead = f"any(s_ == new_.{key[0]} for s_ in @_dead_{key[0]})" if has_values else "@_has_dead"
+            is_dead = f"any(k_ == new_.{key[0]} for k_ in @_dead_{key[0]})" if has_values else "@_has_dead"
             reasons += [is_known + others, is_dead]
         return self.make_uncertain(*reasons) if reasons else []
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.language.database.step_globals import within_
+from quorate.language.database.step_globals import require_, title_, within_
 from quorate.language.transform.templates import Block, template
 
 # -- scans
@@ -330,9 +330,9 @@ def make_uncertain(self: Any, W: Any, CONDITION: Any) -> None:
 @template
 def note_removed_value(self: Any, row_: Any, IS_NEW: Any) -> None:
     """Record a value that a write removes from a unique index."""
-    for s_ in self._TABLE_any_COLUMN:
-        if IS_NEW and s_ == row_.COLUMN:
-            self._TABLE_dead_COLUMN.add(s_)
+    for k_ in self._TABLE_any_COLUMN:
+        if IS_NEW and k_ == row_.COLUMN:
+            self._TABLE_dead_COLUMN.add(k_)
 
 
 @template
@@ -384,6 +384,14 @@ def pause_scan(self: Any, W: Any, r_: Any) -> None:
     self._TABLE_asks[W] = None
     self._doing[W] = self._Place.LABEL_waits
     return
+
+
+@template
+def end_possible_wait(self: Any, W: Any) -> None:
+    """Wake a client from a possible wait, as the purge of the locked entry does."""
+    require_(self._doing[W] == self._Place.LABEL_waits and self._waits[W] is not None and W in self._TABLE_may_wake)
+    title_(self, "wakes up (possible purge)")
+    self._waits[W] = None
 
 
 @template

@@ -32,6 +32,9 @@ class InnodbStepsWriter(InnodbWriter):
             [step] = variant.build_steps(prologue, has_predecessor=has_predecessor)
             name, body = f"{step.name}_{variant.suffix}", variant.precondition() + step.body
             steps.append(replace(step, name=name, body=body, choices=variant.choices(), is_plan_dependent=True))
+        if self.can_wait:
+            wake = self.fill(innodb_templates.end_possible_wait)
+            steps.append(TransactionStep(f"{self.point.label}_woken", (), wake, self.node, is_plan_dependent=True))
         return steps
 
     def variants(self) -> list[_Variant]:
@@ -277,6 +280,9 @@ class _PossibleWait(_Variant):
         meet, name = self.meet_lock(), self.table.name
         if self.is_primary_search():
             is_dead = f"self.{name}[r_] is None and r_ in self._{name}_dead"
+            if not self.splitter.isolation.locks_gaps:
+                # Read committed locks a deleted record only if it was already waiting for it.
+                is_dead += f" and self._{name}_asks[W] is not None"
             meet = self.emit(f"require_({BLOCKER} in self._{name}_anywhere or ({is_dead}))") + meet
         return self.fill(
             innodb_templates.meet_possible_lock, IS_HERE=self.expr(self.is_here), MEET=meet, FIND_HOLDER=find
@@ -285,7 +291,10 @@ class _PossibleWait(_Variant):
     def possible_wait(self, stage: str) -> list[ast.stmt]:
         if stage != self.stage:
             return []
-        return self.fill(templates.run_if, CONDITION=self.expr(self.is_here), BODY=self.meet_lock())
+        tests = [self.expr(self.is_here)]
+        if self.query.op == "update":
+            tests.append(self.key_changes(tuple(column for key in self.changed_keys() for column in key)))
+        return self.fill(templates.run_if, CONDITION=conjoin(tests, self.where), BODY=self.meet_lock())
 
     def meet_lock(self) -> list[ast.stmt]:
         code = self.emit(f"holder_ = {BLOCKER}", 'title_(self, "(possible lock conflict)")')
@@ -293,7 +302,11 @@ class _PossibleWait(_Variant):
             return code
         name = self.table.name
         return (
-            code + self.emit(f"self._{name}_uncertain.add(W)", f"self._{name}_asks[W] = None") + self.wait_for(BLOCKER)
+            code
+            + self.emit(
+                f"self._{name}_uncertain.add(W)", f"self._{name}_may_wake.add(W)", f"self._{name}_asks[W] = None"
+            )
+            + self.wait_for(BLOCKER)
         )
 
     def enters_gap(self) -> ast.expr:
