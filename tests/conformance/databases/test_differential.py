@@ -53,6 +53,21 @@ def test_model_includes_the_outcomes_of_the_server(driver, database, level):
     )
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("database", ["mariadb"])
+@pytest.mark.parametrize(
+    ("features", "seed"),
+    [
+        *(("unique,upserts,nulls,three_clients", seed) for seed in (417, 423, 460, 467, 469)),
+        *(("three_clients,share_locks,wait_policies,savepoints", seed) for seed in (14, 17)),
+    ],
+)
+def test_model_includes_locks_on_deleted_rows_and_duplicates(driver, database, features, seed):
+    report = compare(driver, database, features.split(","), seed=seed, schedules=10, per_program=10)
+    assert report.steps > report.schedules
+    assert not report.rejections + report.disagreements
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("database", LEVELS)
 def test_model_includes_the_outcomes_of_many_schedules(driver, database):

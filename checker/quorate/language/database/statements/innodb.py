@@ -102,7 +102,8 @@ class InnodbWriter(StatementWriter):
             column, parts["VALUE"] = lookup.index.column, lookup.comparison.comparators[0]
             reasons.append(f"any(s_ == VALUE for s_ in @_dead_{column})")
             is_absent = f"not any(s_ == VALUE and @_has_{column}(s_) for s_ in @_any_{column})"
-            reasons.append(f"{is_absent} and (@_has_dead or {is_inserting})")
+            if self.splitter.isolation.locks_gaps:
+                reasons.append(f"{is_absent} and (@_has_dead or {is_inserting})")
             if lookup.index.is_nullable:
                 reasons.append("VALUE == None")
         elif self.searches_secondary_index():

@@ -301,12 +301,12 @@ class _PossibleWait(_Variant):
         if self.query.lock in ("nowait", "skip"):
             return code
         name = self.table.name
+        is_by_key = self.lookup is not None and self.lookup.index.has_key_locks
+        # A queued request blocks others too, unless it is for a single unique entry without its gap.
+        if self.stage != "row" or not is_by_key or self.splitter.isolation.locks_gaps:
+            code += self.emit(f"self._{name}_uncertain.add(W)")
         return (
-            code
-            + self.emit(
-                f"self._{name}_uncertain.add(W)", f"self._{name}_may_wake.add(W)", f"self._{name}_asks[W] = None"
-            )
-            + self.wait_for(BLOCKER)
+            code + self.emit(f"self._{name}_may_wake.add(W)", f"self._{name}_asks[W] = None") + self.wait_for(BLOCKER)
         )
 
     def enters_gap(self) -> ast.expr:
