@@ -29,7 +29,7 @@ class InnodbStepsWriter(InnodbWriter):
     def build_steps(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> list[TransactionStep]:
         steps = super().build_steps(prologue, has_predecessor=has_predecessor)
         for variant in self.variants():
-            [step] = variant.build_steps(prologue, has_predecessor=has_predecessor)
+            step = variant.build_steps(prologue, has_predecessor=has_predecessor)[0]
             name, body = f"{step.name}_{variant.suffix}", variant.precondition() + step.body
             steps.append(replace(step, name=name, body=body, choices=variant.choices(), is_plan_dependent=True))
         if self.can_wait:
