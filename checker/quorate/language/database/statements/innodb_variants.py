@@ -98,7 +98,7 @@ class _Variant(InnodbWriter):
 
     def on_version(self, tests: list[ast.expr], row: str) -> ast.expr:
         test = conjoin([self.expr(f"{row} is not None"), *copy.deepcopy(tests)], self.where)
-        renamed: ast.expr = _Renamer("row_", self.expr(row)).visit(test)
+        renamed: ast.expr = _NameReplacer("row_", self.expr(row)).visit(test)
         return renamed
 
 
@@ -177,7 +177,9 @@ class _PlannedScan(_Variant):
 
         def in_range(value: str) -> ast.expr:
             tests = [self.expr("True"), *copy.deepcopy(self.plan.range_tests)]
-            renamed: ast.expr = _Renamer(f"row_.{index.column}", self.expr(value)).visit(conjoin(tests, self.where))
+            renamed: ast.expr = _NameReplacer(f"row_.{index.column}", self.expr(value)).visit(
+                conjoin(tests, self.where)
+            )
             return renamed
 
         code = self.fill(innodb_templates.lock_matching_gaps, COLUMN=index.column, IS_MEANT=in_range("s_"))
@@ -313,7 +315,7 @@ class _PossibleWait(_Variant):
         return self.scope.expression(innodb_templates.is_not_reused)
 
 
-class _Renamer(ast.NodeTransformer):
+class _NameReplacer(ast.NodeTransformer):
     """A pass that replaces a name or an attribute, given as source, with an expression."""
 
     def __init__(self, source: str, replacement: ast.expr) -> None:
