@@ -167,6 +167,8 @@ class ServerRunner:
         if client in self.driver.pending:
             self.log.append(f"    p{client} is blocked")
         rows = self.driver.execute(OBSERVER, COMMITTED_ROWS)
+        while self.driver.catch_up(self._receive):
+            rows = self.driver.execute(OBSERVER, COMMITTED_ROWS)
         return Outcome(
             tuple(sorted(self.driver.pending)),
             tuple(map(tuple, self.errors.values())),

@@ -52,6 +52,10 @@ class Driver:
         """Restore the initial rows."""
         raise NotImplementedError
 
+    def catch_up(self, receive: Receiver) -> bool:
+        """Handle the clients that the server has unblocked on its own since `send`. Return True if there were any."""
+        return False
+
     def abort(self) -> None:
         """Cancel pending statements, roll back all transactions and release all locks."""
         raise NotImplementedError
@@ -183,6 +187,17 @@ class MariadbDriver(Driver):
 
     def send(self, client: int, sql: str, receive: Receiver) -> None:
         self.pending[client] = self.threads.submit(self._run, client, sql)
+        self._settle(receive)
+
+    def catch_up(self, receive: Receiver) -> bool:
+        # The background purge of a deleted record ends the waits for it.
+        if not self.pending or self._are_blocked():
+            return False
+        self._settle(receive)
+        return True
+
+    def _settle(self, receive: Receiver) -> None:
+        """Receive responses until every client is idle or blocked."""
         confirmations = 0
         while self.pending and confirmations < 2:
             done = wait(self.pending.values(), POLL_SECONDS, "FIRST_COMPLETED").done
