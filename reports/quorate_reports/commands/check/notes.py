@@ -33,7 +33,9 @@ def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationM
 
 def untaken_actions_note(result: CheckResult) -> UntakenActions | None:
     """Return a note on the actions that a passing check never took, except those that a parameter disables."""
-    names = tuple(action.label for action in result.actions if not action.generated and not action.is_off)
+    labels = (action.label for action in result.actions if not action.generated and not action.is_off)
+    # The possible steps of a transaction are the database's, so the author cannot act on them.
+    names = tuple(label for label in labels if not label.startswith("possible "))
     return UntakenActions(names) if names and _has_passed(result) else None
 
 
