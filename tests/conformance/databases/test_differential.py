@@ -68,6 +68,14 @@ def test_model_includes_locks_on_deleted_rows_and_duplicates(driver, database, f
     assert not report.rejections + report.disagreements
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("database", ["sqlite"])
+@pytest.mark.parametrize("seed", [93, 152, 236])
+def test_model_includes_the_outcomes_after_an_update_that_changes_nothing(driver, database, seed):
+    report = compare(driver, database, features_of(database), seed=seed, schedules=20, per_program=20)
+    assert (report.schedules, report.disagreements) == (20, [])
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("database", LEVELS)
 def test_model_includes_the_outcomes_of_many_schedules(driver, database):

@@ -106,6 +106,7 @@ class _HelperWriter:
         code = self.per_restored_lock(number, shared_locks.restore_shared, shared_locks.restore_strength)
         code += self.forget_locks(number) + self.checks.roll_back_to(number)
         code += self.indexes.roll_back_to(self.scope, number) + self.indexes.cancel_write(self.scope)
+        code += self.per_table(sqlite.note_undone_writes) if self.traits.has_one_writer else []
         for table in self.table_scopes.values():
             if self.traits.locks_scans:
                 code += table.statements(innodb_locks.clear_inserts)
@@ -131,6 +132,7 @@ class _HelperWriter:
     def commit(self) -> list[ast.stmt]:
         traits = self.traits
         code = self.conflicts.before_commit() if traits.is_serializable else []
+        code += self.scope.statements(sqlite.commit_undone_writes) if traits.has_one_writer else []
         drop = templates.drop_pending_without_snapshot if traits.has_snapshots else templates.drop_pending
         for name, table in self.table_scopes.items():
             before = table.statements(sqlite.outdate_snapshots) if traits.has_one_writer else []

@@ -41,6 +41,8 @@ class DatabaseVariables:
         if self.traits.has_one_writer:
             self.declare_server_var("_writer", Option(self.client, init=None))
             self.declare_server_var("_outdated", Set(self.client, init=set()))
+            self.declare_server_var("_has_undone", Bool(init=False))
+            self.declare_server_var("_maybe_outdated", Set(self.client, init=set()))
 
     def declare_table(self, table: DatabaseTable) -> None:
         """Declare a table with the locks, uncommitted writes, savepoints and old versions of its rows."""

@@ -63,7 +63,7 @@ class StatementWriter(InsertWriter):
             choices = {NEXT_ROW: self.table.id} if self.has_unordered_rows() else {}
             name = f"{label}_delayed"
             steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
-        if prologue is not None and (races := self.race_condition()):
+        if prologue is not None and not self.needs_write_lock and (races := self.race_condition()):
             guard = self.emit(f"require_({pc_tests[0]} and {races})")
             statements = copy.deepcopy([*guard, *prologue, *self.emit_possible_abort()])
             steps.append(TransactionStep(f"{label}_raced", arguments, statements, self.node, is_plan_dependent=True))
@@ -76,11 +76,14 @@ class StatementWriter(InsertWriter):
         return is_update and self.table.name in self.splitter.locks.claimed_tables and self.sets_unique_column()
 
     def race_condition(self) -> str:
-        """Return the condition under which a first statement may fail without waiting, or "" if it never does.
+        """Return the condition under which a statement may fail without waiting, or "" if it never does.
 
-        On a server, another transaction can commit after the statement has taken its snapshot and before it ends.
+        On PostgreSQL, another transaction can commit during a first statement, after its snapshot. On SQLite, a commit
+        that changed no row may still have outdated the snapshot.
         """
         isolation, causes = self.splitter.isolation, list[str]()
+        if self.needs_write_lock and self.point.block.transaction is not None and not isolation.begins_locked:
+            return "W in self._maybe_outdated"
         if "serialize" not in self.failures or self.table.name == ADVISORY_TABLE:
             return ""
         if self.table.name in self.splitter.locks.autocommitted_tables:
@@ -91,6 +94,8 @@ class StatementWriter(InsertWriter):
 
     def emit_possible_abort(self) -> list[ast.stmt]:
         """Emit a serialization failure in place of the statement."""
+        if self.needs_write_lock:
+            return self.emit(f'title_(self, "{self.heading()} (possible abort)")') + self.failures["busy"]
         starts = self.expr(f"self._doing[W] != self._Place.{self.point.label}_waits")
         begin = self.fill(templates.run_if, CONDITION=starts, BODY=self.captures) if self.captures else []
         begin += self.emit("self._snapshot.add(W)") + (self.tracking.at_start() if self.tracking else [])

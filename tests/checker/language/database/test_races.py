@@ -1,4 +1,4 @@
-"""Tests of the PostgreSQL outcomes that depend on timing, on unique index entries, or on reused ids."""
+"""Tests of the server outcomes that depend on timing, on unique index entries, or on reused ids."""
 
 import pytest
 
@@ -12,6 +12,7 @@ from quorate import (
     OperationalError,
     Postgres,
     Record,
+    SQLite,
     autocommit,
     check,
     invariant,
@@ -187,3 +188,29 @@ def test_order_of_many_overlapping_commits_is_exact():
         state = steps_of(model, state, "pivot", 1)[0].state
     # The reader of cell 0 committed before the writer of cell 9, so the conflicts are not dangerous.
     assert state["cells"][0].n == 1
+
+
+class Undone(Model):
+    Client = Int(1, 2)
+    db = SQLite()
+    cells = table(Record(n=Int(0, 1)), count=1)
+
+    @transaction(c=Client)
+    def upgrade(self, c):
+        self.cells.count()
+        self.cells.update(n=1)
+
+    @transaction(c=Client)
+    def undo(self, c):
+        try:
+            with self.db.atomic():
+                self.cells.update(n=1)
+                raise DatabaseError
+        except DatabaseError:
+            pass
+
+
+def test_sqlite_commit_of_undone_writes_may_outdate_a_snapshot():
+    model = Undone()
+    state = follow(model, ("upgrade", 1), ("undo", 2), ("undo", 2))
+    assert ["database is locked" in step.title for step in steps_of(model, state, "upgrade", 1)] == [False, True]
