@@ -58,7 +58,7 @@ def test_model_includes_the_outcomes_of_the_server(driver, database, level):
 @pytest.mark.parametrize(
     ("features", "seed"),
     [
-        *(("unique,upserts,nulls,three_clients", seed) for seed in (417, 423, 460, 467, 469)),
+        *(("unique,upserts,nulls,three_clients", seed) for seed in (417, 423, 442, 460, 467, 469)),
         *(("three_clients,share_locks,wait_policies,savepoints", seed) for seed in (14, 17)),
     ],
 )

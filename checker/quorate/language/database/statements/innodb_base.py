@@ -133,6 +133,9 @@ class InnodbBaseWriter(StatementWriter):
             has_values = any((index.column,) == key for index in self.indexes)
             is_dead = f"any(k_ == new_.{key[0]} for k_ in @_dead_{key[0]})" if has_values else "@_has_dead"
             reasons += [is_known + others, is_dead]
+            if has_values and self.splitter.isolation.locks_gaps:
+                # A search that finds a unique key may also lock the gap below it.
+                reasons.append(f"any(v_ != W and len(@_keys_{key[0]}[v_]) > 0 for v_ in self._Client)")
         return self.make_uncertain(*reasons) if reasons else []
 
     def key_changes(self, key: tuple[str, ...]) -> ast.expr:
