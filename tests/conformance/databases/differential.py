@@ -178,9 +178,21 @@ class ServerRunner:
 
     def _receive(self, client: int, response: Response) -> None:
         statement, rows = self.remaining[client].pop(0), response.rows
-        if response.error:
+        if statement.fallback and response.error in ("unique", "foreign"):
+            self.errors[client].append(response.error)
+            self._execute(client, "ROLLBACK TO SAVEPOINT s2")
+            self.remaining[client][:0] = statement.fallback
+        elif response.error:
             self.log.append(f"    p{client} fails: {response.error}")
             self._handle_error(client, response.error)
+        elif statement.result == "found":
+            if rows:
+                self.results[client].append(0)
+            elif statement.fallback:
+                self.remaining[client][:0] = statement.fallback
+            else:
+                # get_or_create raises the error of its INSERT again.
+                self._handle_error(client, self.errors[client].pop())
         elif statement.if_no_row == "unsaved" and not response.changed:
             self._handle_error(client, "unsaved")
         elif statement.if_no_row and not response.changed:

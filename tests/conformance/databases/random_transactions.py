@@ -23,6 +23,7 @@ FEATURES = {
     "lookups": ALL,
     "exclude": ALL,
     "row_methods": ALL,
+    "shorthands": ALL,
     "wait_policies": ("postgres", "mariadb"),
     "named_arguments": ALL,
     "share_locks": ("postgres", "mariadb"),
@@ -67,7 +68,8 @@ def encode_row(row: Row) -> int:
 
 @dataclass
 class Statement:
-    """An SQL statement. `result` is what the client records: "row", "value", "length", "changed" or nothing.
+    """An SQL statement. `result` is what the client records: "row", "value", "length", "changed", "found" or
+    nothing.
 
     `target` is the local that receives the fetched row. A statement with a `source` is a method of the row in that
     local: it is skipped if there is no row, and `{0}`, `{1}` and `{2}` in its SQL are the row's columns.
@@ -79,6 +81,8 @@ class Statement:
     source: str = ""
     if_no_row: str = ""
     """What Django does if the UPDATE of a `save()` matches no row: an INSERT, or the error "unsaved"."""
+    fallback: tuple[Statement, ...] = ()
+    """The rest of a `get_or_create`: the statements that follow if its SELECT finds no row, or its INSERT conflicts."""
 
 
 @dataclass
@@ -238,6 +242,7 @@ class _Generator:
             kinds += [self.insert] * (3 if "upserts" in self.features else 2)
             kinds += [self.locking_read] * len(self.features & {"wait_policies", "share_locks", "no_key"})
             kinds += [self.repeated_update] * 2 * ("repeated_updates" in self.features)
+            kinds += [self.get_or_create] * 2 * ("shorthands" in self.features and self.indent > 2)
             kinds += [self.advisory_lock] * 2 * ("advisory_locks" in self.features)
             kinds += [self.session_lock] * 3 * ("session_locks" in self.features)
             # A row method may be skipped, so it never opens a transaction.
@@ -359,6 +364,7 @@ class _Generator:
 
     def read(self, table: str, lock: str = "", clause: str = "") -> None:
         rows, where = self.condition(table)
+        rows += '.order_by("id")' * self.chance("shorthands", 0.3)
         name, select = f"x{len(self.statements)}", f"SELECT * FROM {table} WHERE {where} ORDER BY id"
         match self.rng.choice(["first", "first", "first", "get", "len", *(() if lock else ("count", "exists"))]):
             case "first":
@@ -423,6 +429,15 @@ class _Generator:
             clause = "ON DUPLICATE KEY UPDATE" if self.is_mariadb else "ON CONFLICT (id) DO UPDATE SET"
             changes = ", ".join(f"{column} = {literal(values[column])}" for column in COLUMNS[table])
             self.add(f'{call}, on_conflict="update")', f"{sql} {clause} {changes}", "changed")
+
+    def get_or_create(self, table: str) -> None:
+        key, defaults = self.key(table), {column: self.value(column) for column in COLUMNS[table]}
+        name, select = f"x{len(self.statements)}", f"SELECT * FROM {table} WHERE id = {key}"
+        insert = f"INSERT INTO {table} VALUES ({key}, {', '.join(map(literal, defaults.values()))})"
+        create = Statement(insert, "changed", fallback=(Statement(select, "found"),))
+        self.statements.append(Statement(select, "found", fallback=(Statement("SAVEPOINT s2"), create)))
+        self.emit(f"{name}, {name}_created = self.{table}.get_or_create(id={key}, defaults={defaults})")
+        self.emit(f"self.results[w].append(1 if {name}_created else 0)")
 
     def row_method(self) -> None:
         table, name = self.fetched.pop()
