@@ -20,7 +20,7 @@ from quorate.data.trace_values import FieldDict
 
 Data: TypeAlias = Any
 StatePath: TypeAlias = tuple[str, ...]
-"""A variable name followed by map keys and field names, such as `("voted", "a1", "bal")`."""
+"""A variable name followed by map keys, sequence indices (from 0) and field names, as in `("log", "s1", "0")`."""
 VERSION_COUNTER_PREFIX = "_given_"
 """The name prefix of the generated variables that count `Version` values."""
 TEMPORAL_KINDS = (
@@ -46,6 +46,8 @@ class StepData:
     "partition", "heal", "loss" or "duplication". `is_tick` marks a step that advances all timers. `is_guess` marks an
     inferred step that the implementation may have taken but did not report. `title`, if set, is displayed instead of
     the action name.
+
+    `milestones` name the parts of the violation that hold from this step on, such as "v1 chosen in ballot 0".
     """
 
     action: str | None
@@ -58,6 +60,7 @@ class StepData:
     is_tick: bool = False
     is_guess: bool = False
     title: str = ""
+    milestones: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -108,6 +108,7 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
         "is_tick": step.is_tick,
         "is_guess": step.is_guess,
         **({"title": step.title} if step.title else {}),
+        **({"milestones": list(step.milestones)} if step.milestones else {}),
     }
 
 
@@ -217,6 +218,7 @@ def _step_from_data(data: Any, index: int) -> StepData:
             failure=read_field(data, "failure", str, optional=True),
             is_tick=read_field(data, "is_tick", bool, optional=True) or False,
             is_guess=read_field(data, "is_guess", bool, optional=True) or False,
+            milestones=read_strings(data, "milestones"),
             title=read_field(data, "title", str, optional=True) or "",
         )
     except ValueError as error:

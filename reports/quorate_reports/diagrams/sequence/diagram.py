@@ -87,6 +87,7 @@ class DiagramRow:
     sent: tuple[str, ...] = ()
     is_guess: bool = False
     is_titled: bool = False
+    milestones: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -290,6 +291,7 @@ class _DiagramBuilder:
             partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
+            milestones=tuple(map(printable, step.milestones)),
             is_titled=bool(step.title),
         )
 
