@@ -60,6 +60,10 @@ class StepData:
     is_tick: bool = False
     is_guess: bool = False
     title: str = ""
+    read: tuple[Data, ...] = ()
+    """The messages that the step depends on and read from a network without consuming them."""
+    actor: str = ""
+    """The actor of a step that runs on no node, such as "ballot 0", if its arguments identify one."""
     milestones: tuple[str, ...] = ()
 
 

@@ -87,6 +87,8 @@ class DiagramRow:
     sent: tuple[str, ...] = ()
     is_guess: bool = False
     is_titled: bool = False
+    callee: int | None = None
+    """The partner that the step calls, if any. A call is an arrow from `lane` to `callee` within the row."""
     milestones: tuple[str, ...] = ()
 
 
@@ -106,6 +108,23 @@ class MessageArrow:
     tag: str
     fields: str
     full_text: str
+    short_fields: str = ""
+    """The fewest `fields` that distinguish the message from the others in its diagram. Never truncate them."""
+    handler: str = ""
+    """The handler that ignores the message or, if `is_rejected`, whose guard is false for it."""
+    is_rejected: bool = False
+
+    @property
+    def short_label(self) -> str:
+        """The shortest label that distinguishes the message from the others in its diagram."""
+        return f"{self.tag}({self.short_fields})" if self.short_fields else self.tag
+
+    @property
+    def outcome(self) -> str:
+        """The fate of an ignored or rejected message, such as "ignored by on_vote", or "" for any other."""
+        if self.status != "ignored":
+            return ""
+        return ("rejected" if self.is_rejected else "ignored") + (f" by {self.handler}" if self.handler else "")
 
     @property
     def label(self) -> str:
@@ -161,9 +180,13 @@ class SequenceDiagram:
         return sum(lane.variable is None for lane in self.lanes)
 
     @cached_property
-    def incoming_arrows(self) -> dict[int, MessageArrow]:
-        """The arrow that ends at each row, by row index."""
-        return {arrow.end: arrow for arrow in self.arrows if arrow.end is not None}
+    def incoming_arrows(self) -> dict[int, tuple[MessageArrow, ...]]:
+        """The arrows that end at each row, by row index: the received message first, then those that are read."""
+        by_row = dict[int, tuple[MessageArrow, ...]]()
+        for arrow in self.arrows:
+            if arrow.end is not None:
+                by_row[arrow.end] = (*by_row.get(arrow.end, ()), arrow)
+        return by_row
 
     @cached_property
     def undelivered_arrows(self) -> dict[int | None, list[MessageArrow]]:
@@ -177,8 +200,8 @@ class SequenceDiagram:
     def linked_lanes(self, index: int) -> tuple[int, ...]:
         """Return the lanes of a step's partner nodes and, unless a message arrives from the right, of the variables
         that it writes."""
-        row, arrow = self.rows[index], self.incoming_arrows.get(index)
-        is_blocked = arrow is not None and arrow.status != "kept" and (arrow.source or 0) >= (row.lane or 0)
+        row, arrows = self.rows[index], self.incoming_arrows.get(index, ())
+        is_blocked = any(arrow.status != "kept" and (arrow.source or 0) >= (row.lane or 0) for arrow in arrows)
         return (*row.partners, *(lane for lane in row.writes if lane != row.lane and not is_blocked))
 
 
@@ -323,7 +346,8 @@ class _DiagramBuilder:
         target = self._step_lane(edge.end) if is_received and edge.end else self._node_lane(fields.get("dst"))
         ends = [self.lanes[lane].name for lane in (source, target) if lane is not None and self.lanes[lane].is_node]
         tag, text = _message_label(edge.message, ends)
-        return MessageArrow(edge.status, edge.start, source, edge.end, target, tag, text, format_value(edge.message))
+        full_text = format_value(edge.message)
+        return MessageArrow(edge.status, edge.start, source, edge.end, target, tag, text, full_text, text)
 
     def _find_outages(self) -> Iterator[Outage]:
         for number, end in self._recovery_steps().items():

@@ -235,7 +235,7 @@ class _LayoutBuilder:
         """Return the row boundaries and the y coordinate of each row's step."""
         tops, centers = [0.0], []
         for number, note in enumerate(self.notes):
-            arrow = self.diagram.incoming_arrows.get(number)
+            arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
             label_rows = 0 if arrow is None or arrow.status == "lost" else len(label_lines(arrow))
             height = box_height(self.diagram.rows[number])
             center = tops[-1] + max((ROW_HEIGHT + height - BOX_HEIGHT) / 2, 12 + SMALL_LINE_HEIGHT * label_rows)
@@ -293,7 +293,7 @@ class _LayoutBuilder:
             return None
         height = box_height(self.diagram.rows[number])
         left, top, right = self.lane_xs[lane] - half, y - height / 2, self.lane_xs[lane] + half
-        arrow = self.diagram.incoming_arrows.get(number)
+        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
         if arrow is not None and arrow.status != "lost" and arrow.source != arrow.target:
             top = min(top, y - 6 - SMALL_LINE_HEIGHT * len(label_lines(arrow)))
             width = label_width(arrow) + 10

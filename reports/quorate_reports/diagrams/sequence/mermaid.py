@@ -76,7 +76,7 @@ class _MermaidWriter:
         return self.first_id if self.first_id == self.last_id else f"{self.first_id},{self.last_id}"
 
     def _row_lines(self, number: int, row: DiagramRow) -> Iterator[str]:
-        arrow = self.diagram.incoming_arrows.get(number)
+        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
         if arrow is not None:
             yield self._arrow_line(arrow)
         if row.highlight in ("bad", "good"):

@@ -9,7 +9,7 @@ from typing import Literal
 
 from quorate.data.trace import Data, StepData, Trace
 
-DeliveryStatus = Literal["received", "again", "kept", "lost", "in flight"]
+DeliveryStatus = Literal["received", "again", "kept", "read", "ignored", "lost", "in flight"]
 
 NETWORK_FAULTS = ("loss", "duplication", "partition", "heal")
 """The injected faults that affect the network rather than a node."""
@@ -24,7 +24,8 @@ class MessageEdge:
 
     `start` is None if the message was in flight initially, and `end` is None if it is never received. `status` is
     "received", "again" (redelivered to the same node, or duplicated), "kept" (put back by its receiver and received
-    again), "lost" (dropped by the network at `end`) or "in flight".
+    again), "read" (read by the step's guard without being consumed), "ignored" (delivered without effect, or rejected;
+    `end` is None if that is not a step of the trace), "lost" (dropped by the network at `end`) or "in flight".
     """
 
     message: Data

@@ -108,7 +108,7 @@ class _TextDiagramWriter:
 
     def _delivery_remark(self, number: int) -> str:
         """Describe an unusual delivery (delayed, repeated or lost) that ends at a row, or return ""."""
-        arrow = self.diagram.incoming_arrows.get(number)
+        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
         if arrow is None:
             return ""
         note = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}.get(arrow.status, "")
@@ -134,7 +134,7 @@ class _TextDiagramWriter:
         if row.failure in ("partition", "heal"):
             end = self.lane_xs[self.diagram.node_lane_count - 1] + 2
             line[self.lane_xs[0] - 1 : end] = "┄" * (end - self.lane_xs[0] + 1)
-        arrow = self.diagram.incoming_arrows.get(number)
+        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
         if arrow is not None:
             self._draw_arrow(line, arrow)
         for partner in self.diagram.linked_lanes(number) if row.lane is not None else ():
