@@ -19,17 +19,23 @@ class StateView:
 
     If `full` is set, every step shows the complete state instead of its changes. `pinned` names the expressions that
     are shown at every step. `clock` is the time in each state, if any passes; it replaces the timers' countdowns.
+    `only` names the variables that the user selected, if any.
     """
 
     states: tuple[Mapping[str, Data], ...]
     full: bool = False
     pinned: frozenset[str] = frozenset()
     clock: tuple[int, ...] = ()
+    only: tuple[str, ...] = ()
 
     @classmethod
     def default(cls, trace: Trace) -> StateView:
         """Return the view of all displayable variables of a trace."""
         return cls(tuple(map(trace.shown, range(len(trace.steps)))), clock=elapsed_ticks(trace))
+
+    def requested_variables(self, trace: Trace) -> list[str]:
+        """Return the variables and expressions that a diagram draws whether or not the property reads them."""
+        return [name for name in self.states[0] if name in self.pinned or name in self.only]
 
     def changes_at(self, number: int) -> tuple[Change, ...]:
         """Return step `number`'s changes to unpinned variables or, for a clock tick, the time and expired timers."""

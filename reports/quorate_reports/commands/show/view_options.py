@@ -41,7 +41,7 @@ def build_view(
         values = list(_evaluate_expressions(trace, _load_trace_model(trace, model, faults), expressions))
     states = tuple(dict(state) | dict(extra) for state, extra in zip(shown, values, strict=True))
     # With `--only` the view has no clock, so that a selected timer shows each of its ticks.
-    return StateView(states, full, frozenset(values[0]), () if only else elapsed_ticks(trace))
+    return StateView(states, full, frozenset(values[0]), () if only else elapsed_ticks(trace), tuple(only))
 
 
 def _require_variables(trace: Trace, names: Sequence[str]) -> None:

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Literal
 
 from quorate.data.trace import Data, StepData, Trace
+from quorate_reports.diagrams.sequence.lane_state import LaneState, LaneValue
 from quorate_reports.diagrams.sequence.message_matching import (
     NETWORK_FAULTS,
     DeliveryStatus,
@@ -68,7 +69,8 @@ class DiagramRow:
     step has no successor state. `partners` are lanes that take part without a message, `writes` are the lanes of
     changed variables, and `partition_side` is one side of a partition. `sent` holds the formatted outgoing messages and
     `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`. `is_titled`
-    means that `action` is the step's title, which is never truncated.
+    means that `action` is the step's title, which is never truncated. `lane_values` holds the values on each lane after
+    the step, including the single value of a variable lane; `changes` omits them.
     """
 
     label: str
@@ -87,6 +89,7 @@ class DiagramRow:
     sent: tuple[str, ...] = ()
     is_guess: bool = False
     is_titled: bool = False
+    lane_values: tuple[tuple[LaneValue, ...], ...] = ()
     callee: int | None = None
     """The partner that the step calls, if any. A call is an arrow from `lane` to `callee` within the row."""
     milestones: tuple[str, ...] = ()
@@ -217,6 +220,7 @@ class _DiagramBuilder:
         self.steps = trace.steps if failing is None else (*trace.steps, failing)
         self.node_lanes = {name: index for index, name in enumerate(self._visible_nodes())}
         self.tracked = select_tracked_variables(trace, view)
+        self.lane_state = LaneState(trace, view, self.node_lanes)
         self.lanes = self._build_lanes()
 
     def build(self) -> SequenceDiagram:
@@ -243,7 +247,7 @@ class _DiagramBuilder:
     def _build_lanes(self) -> list[Lane]:
         """Return a lane per node, an "others" lane if a step fits on no other lane, and the shared-variable lanes."""
         nodes = [Lane(printable(name), True) for name in self.node_lanes]
-        variables = [Lane(tracked.name, False, tracked) for tracked in self.tracked.lanes]
+        variables = [Lane(tracked.name, False, tracked) for tracked in self.lane_state.shared]
         if not nodes:
             return [Lane(printable(self.trace.model), False), *variables]
         nodeless = [number for number, step in enumerate(self.steps) if number and self._is_nodeless(step)]
@@ -289,9 +293,10 @@ class _DiagramBuilder:
     def _build_row(self, number: int, step: StepData) -> DiagramRow:
         fails = number == len(self.trace.steps)
         state = () if fails else tuple(self._full_variable_values(number))
+        values = self.lane_state.values_at(number, len(self.lanes), is_last=number == len(self.steps) - 1)
         if number == 0:
             call = "start" if step.action is None else format_short_call(step.action, step.arguments)
-            return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state)
+            return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state, lane_values=values)
         lane = self._step_lane(number)
         partners = [self._node_lane(value) for value in step.arguments.values()] if not _has_messages(step) else []
         side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
@@ -316,6 +321,7 @@ class _DiagramBuilder:
             is_guess=step.is_guess,
             milestones=tuple(map(printable, step.milestones)),
             is_titled=bool(step.title),
+            lane_values=values,
         )
 
     def _full_variable_values(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
@@ -325,14 +331,15 @@ class _DiagramBuilder:
                 yield name, tuple(variable_rows(name, value, STATE_LINE_CHARS))
 
     def _visible_changes(self, number: int) -> tuple[Change, ...]:
-        """Return a step's changes, omitting changes to networks that the arrows already show."""
+        """Return a step's changes, omitting those that the lanes or the arrows already show."""
         before, after = self.steps[number - 1], self.steps[number]
         drawn = {
             name
             for name, value in after.state.items()
             if name in before.state and _is_shown_by_arrows(before.state[name], value, after)
         }
-        return tuple(change for change in self.view.changes_at(number) if change.variable not in drawn)
+        changes = self.view.changes_at(number)
+        return tuple(change for change in changes if change.variable not in drawn and not self.lane_state.shows(change))
 
     def _row_highlight(self, number: int) -> Highlight:
         if number < len(self.steps) - 1 or self.trace.returns():

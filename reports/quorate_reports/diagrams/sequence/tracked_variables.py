@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
 from quorate.data.trace import Data, StatePath, Trace
 from quorate_reports.diagrams.sequence.message_matching import is_message
@@ -21,11 +22,59 @@ MAX_VALUE_WIDTH = 16
 
 @dataclass(frozen=True)
 class TrackedVariable:
-    """A variable or a component of one, such as `charges` or `role[s1]`, with its formatted value in each row."""
+    """A variable or a component of one, such as `charges` or `role[s1]`, with its value in each row.
+
+    `own_label` replaces `name` on a lane that already identifies the node: `role`.
+    """
 
     path: StatePath
     name: str
-    values: tuple[str, ...]
+    history: tuple[Data, ...]
+    own_label: str = ""
+
+    @cached_property
+    def values(self) -> tuple[str, ...]:
+        """The formatted value in each row."""
+        return tuple(map(format_value, self.history))
+
+    @property
+    def label(self) -> str:
+        return self.own_label or self.name
+
+    @property
+    def ever_changes(self) -> bool:
+        return any(value != self.history[0] for value in self.history)
+
+    def entries(self) -> list[TrackedVariable]:
+        """Return every map entry or record field that exists in some row. Its value is None in the other rows."""
+        rows = [_components(value) for value in self.history]
+        return [
+            TrackedVariable(
+                (*self.path, key),
+                self.name + suffix,
+                tuple(row.get((key, suffix)) for row in rows),
+                self.own_label and self.own_label + suffix,
+            )
+            for key, suffix in dict.fromkeys(entry for row in rows for entry in row)
+        ]
+
+    def components(self) -> list[TrackedVariable]:
+        """Return the map entries or record fields, or [] if their keys ever change."""
+        keys = _components(self.history[0]).keys()
+        return self.entries() if keys and all(_components(value).keys() == keys for value in self.history) else []
+
+    def leaves(self) -> list[TrackedVariable]:
+        """Return the innermost components, or the value itself if it has none."""
+        return [leaf for component in self.components() for leaf in component.leaves()] or [self]
+
+    def deciding_parts(self, paths: Sequence[StatePath]) -> list[StatePath]:
+        """Return the `paths` that overlap this value, relative to it. The empty path stands for the entire value.
+
+        A path that names a whole variable does not single out any of its components.
+        """
+        depth = len(self.path)
+        specific = (path for path in paths if len(path) > 1 or depth == 1)
+        return [path[depth:] for path in specific if path[:depth] == self.path[: len(path)]]
 
     @property
     def variable(self) -> str:
@@ -76,7 +125,7 @@ class TrackedVariables:
 def select_tracked_variables(trace: Trace, view: StateView) -> TrackedVariables:
     """Choose which variables of `view` are shown as columns, as lanes and as a per-node flag."""
     histories = {name: [state.get(name) for state in view.states] for name in view.states[0]}
-    histories = {name: history for name, history in histories.items() if not _is_network(history)}
+    histories = {name: history for name, history in histories.items() if not is_network(history)}
     columns = _select_columns(trace, [*view.pinned, *(name for name in histories if name in trace.reads)], histories)
     shown = {column.variable for column in columns}
     changing = {name: history for name, history in histories.items() if name not in shown and _ever_changes(history)}
@@ -87,7 +136,7 @@ def select_tracked_variables(trace: Trace, view: StateView) -> TrackedVariables:
         # A single lane for the time replaces the lanes of all timers.
         timers = _timer_variables(trace, view)
         shared = [leaf for leaf in shared if leaf.variable not in timers]
-        shared.insert(0, TrackedVariable((TIME_VAR,), TIME_VAR, tuple(map(str, view.clock))))
+        shared.insert(0, TrackedVariable((TIME_VAR,), TIME_VAR, view.clock))
     fitting = [leaf for leaf in shared if leaf.width <= MAX_VALUE_WIDTH]
     # Show a flag only if there is exactly one, since several would be indistinguishable.
     flag = tuple(_shown_leaves(flags[0], per_node[flags[0]])) if len(flags) == 1 else ()
@@ -123,31 +172,21 @@ def _columns_fit(columns: Sequence[TrackedVariable]) -> bool:
 
 def _shown_leaves(name: str, history: Sequence[Data], deciding: Sequence[StatePath] = ()) -> Iterator[TrackedVariable]:
     """Yield a variable's innermost components that change or determine the verdict, or all of them if none do."""
-    leaves = list(_split_into_leaves((name,), printable(name), history))
+    leaves = list(TrackedVariable((name,), printable(name), tuple(history)).leaves())
     yield from [leaf for leaf in leaves if len({*leaf.values}) > 1 or leaf.is_under_any_path(deciding)] or leaves
 
 
-def _split_into_leaves(path: StatePath, name: str, history: Sequence[Data]) -> Iterator[TrackedVariable]:
-    """Split a variable into its innermost map entries and record fields, as far as their keys never change."""
-    entries = [_components(value) for value in history]
-    first = entries[0]
-    if not first or any(entry.keys() != first.keys() for entry in entries):
-        yield TrackedVariable(path, name, tuple(map(format_value, history)))
-        return
-    for key, suffix in first:
-        yield from _split_into_leaves((*path, key), f"{name}{suffix}", [entry[key, suffix] for entry in entries])
+def record_fields(value: Data) -> Mapping[str, Data]:
+    """Return the fields of a record, or {} for any other value."""
+    is_record = isinstance(value, dict) and not value.keys() & {"#map", "#set", "#bag", "tag"}
+    return value if is_record else {}
 
 
 def _components(value: Data) -> dict[tuple[str, str], Data]:
     """Return the components of a map or record, keyed by (key, accessor text), or {} for any other value."""
-    match value:
-        case {"#map": list(pairs)}:
-            return {(format_value(key), f"[{format_value(key)}]"): item for key, item in pairs}
-        case {"#set": _} | {"#bag": _} | {"tag": _}:
-            return {}
-        case dict():
-            return {(name, f".{printable(name)}"): item for name, item in value.items()}
-    return {}
+    if isinstance(value, dict) and "#map" in value:
+        return {(format_value(key), f"[{format_value(key)}]"): item for key, item in value["#map"]}
+    return {(name, f".{printable(name)}"): item for name, item in record_fields(value).items()}
 
 
 def _ever_changes(history: Sequence[Data]) -> bool:
@@ -178,7 +217,7 @@ def messages_in(value: Data) -> list[Data] | None:
     return messages if all(is_message(item) for item in messages) else None
 
 
-def _is_network(history: Sequence[Data]) -> bool:
+def is_network(history: Sequence[Data]) -> bool:
     """Return True if a variable holds only messages, which the arrows already show."""
     contents = [messages_in(value) for value in history]
     return None not in contents and any(contents)

@@ -1,0 +1,170 @@
+"""Selection of the state that a sequence diagram draws on its lanes: on a node's lane if it belongs to that node,
+otherwise on a lane of its own."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from quorate.data.trace import Trace
+from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_blank, is_enum
+from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
+from quorate_reports.text.columns import text_width
+from quorate_reports.text.values import Change, printable
+from quorate_reports.text.view import TIME_VAR, StateView
+
+__all__ = ["Cell", "LaneState", "LaneValue"]
+
+MAX_NODE_VALUES = 5
+"""The number of values on a node's lane, unless the user or the model asks for more."""
+MAX_FALLBACK_VALUES = 3
+"""The number of values on a node's lane if the property reads none of them."""
+MAX_VARIABLE_LANES = 4
+MAX_CONTEXT_LANES = 3
+"""Shared variables that the property does not read get lanes only if there are then at most this many."""
+MAX_CONTEXT_WIDTH = 16
+MAX_VALUE_WIDTH = 40
+"""A value with more characters is split into its components, or is listed with the step's other changes."""
+
+
+class LaneState:
+    """The values on the lanes of a diagram. `shared` holds those that get a lane of their own.
+
+    `owners` maps the name of each node that has a lane to the lane's index.
+    """
+
+    def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
+        self._trace, self._view, self._owners = trace, view, owners
+        self._nodes = [node for node in trace.lanes if node in owners]
+        histories = {name: tuple(state.get(name) for state in view.states) for name in view.states[0]}
+        variables = [TrackedVariable((name,), printable(name), history) for name, history in histories.items()]
+        self._variables = {tracked.variable: tracked for tracked in variables if not is_network(tracked.history)}
+        self._requested = [name for name in view.requested_variables(trace) if name in self._variables]
+        # Variables that decide the property have priority.
+        read = [name for name in self._variables if name in trace.reads and name not in self._requested]
+        self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
+        self._per_node = {
+            name: self._node_groups(tracked) for name, tracked in self._variables.items() if self._is_per_node(tracked)
+        }
+        self._on_nodes = self._style_groups(self._select_node_groups())
+        self.shared = tuple(self._select_shared())
+        self._shared_styles = [ValueStyle([tracked], self._nodes, colors_lane=False) for tracked in self.shared]
+
+    def values_at(self, row: int, lane_count: int, *, is_last: bool) -> tuple[tuple[LaneValue, ...], ...]:
+        """Return the values on each lane after a row's step. The lanes of `shared` are the last ones."""
+        deciding = self._trace.decided_by if is_last else ()
+        lanes: list[list[LaneValue]] = [[] for _ in range(lane_count - len(self.shared))]
+        for tracked, style in self._on_nodes:
+            lanes[self._owners[tracked.path[1]]].append(style.lane_value(tracked, row, deciding))
+        for tracked, style in zip(self.shared, self._shared_styles, strict=True):
+            lanes.append([style.lane_value(tracked, row, deciding)])
+        return tuple(map(tuple, lanes))
+
+    def shows(self, change: Change) -> bool:
+        """Return True if a change is to a value that is drawn on a lane."""
+        drawn = (*(tracked for tracked, _ in self._on_nodes), *self.shared)
+        return any(
+            change.path == tracked.name or change.path.startswith((f"{tracked.name}[", f"{tracked.name}."))
+            for tracked in drawn
+        )
+
+    # -- the lanes of nodes
+
+    def _is_per_node(self, tracked: TrackedVariable) -> bool:
+        """Return True if a variable is a map whose keys are all nodes."""
+        if not all(isinstance(value, dict) and "#map" in value for value in tracked.history):
+            return False
+        keys = [key for value in tracked.history for key, _ in value["#map"]]
+        return bool(keys) and all(key in self._trace.lanes for key in keys)
+
+    def _node_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:
+        """Split a per-node variable into groups of values that have the same label, one value per node."""
+        entries = [entry for entry in variable.entries() if entry.key in self._owners]
+        groups = self._split([replace(entry, own_label=variable.name) for entry in entries])
+        return [group for group in groups if any(map(self._matters, group))] or [
+            group for group in groups if variable.variable in self._requested
+        ]
+
+    def _split(self, group: list[TrackedVariable]) -> list[list[TrackedVariable]]:
+        """Split records into fields and wide maps into entries. Omit values that remain too wide."""
+        is_record = all(record_fields(value) for tracked in group for value in tracked.history)
+        fits = all(self._fits(tracked) for tracked in group)
+        parts = dict[str, list[TrackedVariable]]()
+        if is_record or not fits:
+            for part in (part for tracked in group for part in tracked.components()):
+                if is_record or self._matters(part):
+                    parts.setdefault(part.label, []).append(part)
+        if parts:
+            return [smaller for part in parts.values() for smaller in self._split(part)]
+        return [group] if group and (fits or group[0].variable in self._requested) else []
+
+    def _fits(self, tracked: TrackedVariable) -> bool:
+        style = ValueStyle([tracked], self._nodes, colors_lane=False)
+        values = (style.lane_value(tracked, start, ()) for start, _, _ in tracked.value_runs())
+        texts = ("|".join(cell.text for cell in value.cells) or value.text for value in values)
+        return all(text_width(text) <= MAX_VALUE_WIDTH for text in texts)
+
+    def _matters(self, tracked: TrackedVariable) -> bool:
+        """Return True if a value changes or decides the verdict."""
+        return tracked.ever_changes or bool(tracked.deciding_parts(self._trace.decided_by))
+
+    def _select_node_groups(self) -> list[list[TrackedVariable]]:
+        """Choose the requested values and those that the property reads or, if there are none, those that change."""
+        requested = [group for name in self._requested for group in self._per_node.get(name, ())]
+        read = [group for name in self._read for group in self._per_node.get(name, ())]
+        chosen = [*requested, *read[: max(0, MAX_NODE_VALUES - len(requested))]]
+        others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
+        enums = [group for group in others if self._is_enum(group)]
+        if not any(tracked.ever_changes for group in chosen for tracked in group):
+            chosen += [*enums[:1], *(group for group in others if group not in enums[:1])][:MAX_FALLBACK_VALUES]
+        elif len(enums) == 1 and not any(map(self._is_enum, chosen)):
+            # The only enum is the node's role or phase, and a color takes no space.
+            chosen += enums
+        return chosen
+
+    def _is_enum(self, group: Sequence[TrackedVariable]) -> bool:
+        return is_enum((value for tracked in group for value in tracked.history), self._trace.lanes)
+
+    def _style_groups(self, groups: Sequence[list[TrackedVariable]]) -> list[tuple[TrackedVariable, ValueStyle]]:
+        """Pair each value with its style, in declaration order. An enum has priority over a boolean as the color."""
+        enums = sorted(filter(self._is_enum, groups), key=lambda group: isinstance(group[0].history[0], bool))
+        coloring = max(enums, key=lambda group: any(tracked.ever_changes for tracked in group), default=None)
+        order = list(self._variables)
+        styled = []
+        for group in sorted(groups, key=lambda group: order.index(group[0].variable)):
+            style = ValueStyle(group, self._nodes, colors_lane=group is coloring)
+            styled += [(tracked, style) for tracked in group]
+        return styled
+
+    # -- the lanes of shared variables
+
+    def _select_shared(self) -> list[TrackedVariable]:
+        """Choose the requested values, those that the property reads, and the other changing ones if they all fit."""
+        shared = [name for name in self._variables if name not in self._per_node]
+        lanes = list[TrackedVariable]()
+        for name in (name for name in (*self._requested, *self._read) if name in shared):
+            lanes += self._variable_lanes(name, MAX_VARIABLE_LANES - len(lanes))
+        skipped = {*self._requested, *self._read, *self._timers()}
+        others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
+        context = [leaf for leaf in others if leaf.ever_changes]
+        if len(lanes) + len(context) <= MAX_CONTEXT_LANES and all(leaf.width <= MAX_CONTEXT_WIDTH for leaf in context):
+            lanes += context
+        # A single lane for the time replaces the lanes of all timers.
+        return [TrackedVariable((TIME_VAR,), TIME_VAR, self._view.clock), *lanes] if self._view.clock else lanes
+
+    def _variable_lanes(self, name: str, room: int) -> list[TrackedVariable]:
+        """Return the first form of a variable that fits: its components, the whole, or the deciding components."""
+        variable, is_requested = self._variables[name], name in self._requested
+        leaves = [leaf for leaf in variable.leaves() if self._matters(leaf)]
+        if not leaves and not is_requested and is_blank(variable.history[0]):
+            return []
+        deciding = [leaf for leaf in leaves if leaf.deciding_parts(self._trace.decided_by)]
+        for lanes in (leaves, [variable], deciding):
+            if 0 < len(lanes) <= max(room, is_requested) and all(map(self._fits, lanes)):
+                return lanes
+        return (leaves or [variable]) if is_requested else []
+
+    def _timers(self) -> Iterator[str]:
+        """Yield the variables that change on clock ticks, if the diagram shows the time instead."""
+        ticks = [number for number, step in enumerate(self._trace.steps) if step.is_tick and self._view.clock]
+        yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))

@@ -1,0 +1,129 @@
+"""The form in which a value is drawn on a lane: a color, a badge, a row of cells, a row of dots or text."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from string import digits
+from typing import Literal
+
+from quorate.data.trace import Data, StatePath
+from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, record_fields
+from quorate_reports.text.values import format_value
+
+ValueKind = Literal["enum", "number", "sequence", "node_set", "text"]
+
+
+@dataclass(frozen=True)
+class Cell:
+    """An element of a sequence, or a node that is (`is_filled`) or is not a member of a set."""
+
+    text: str
+    shade: int = 0
+    is_filled: bool = True
+    is_blamed: bool = False
+
+
+@dataclass(frozen=True)
+class LaneValue:
+    """A value on a lane after one step.
+
+    `variable` is its label and `text` the entire value. `shade` is a palette index that is stable for a value within a
+    diagram. A lane has at most one value of kind "enum", which colors it. In the first row, `is_changed` is set for
+    the enum and for values that are not zero or empty. `is_blamed` is set in the last row if the value, or one of its
+    `cells`, decides the verdict.
+    """
+
+    variable: str
+    kind: ValueKind
+    text: str
+    cells: tuple[Cell, ...] = ()
+    shade: int = 0
+    is_changed: bool = False
+    is_blamed: bool = False
+
+
+class ValueStyle:
+    """The kind and the shades that the values with one label share on all lanes."""
+
+    def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], *, colors_lane: bool) -> None:
+        values = [value for row in zip(*(tracked.history for tracked in group), strict=True) for value in row]
+        self.kind: ValueKind = "enum" if colors_lane else _kind_of(values, nodes)
+        elements = [element for value in values for element in _elements(value)]
+        self._fields = _distinguishing_fields(elements)
+        self._nodes = _nodes_like(elements, nodes) if self.kind == "node_set" else []
+        keys = [self._cell_parts(element)[0] for element in elements] if self.kind == "sequence" else []
+        if colors_lane:
+            keys = ["False", "True"] if isinstance(values[0], bool) else [format_value(value) for value in values]
+        self._shades = {key: shade for shade, key in enumerate(dict.fromkeys(keys))}
+
+    def lane_value(self, tracked: TrackedVariable, row: int, deciding: Sequence[StatePath]) -> LaneValue:
+        """Return the value of `tracked` in `row`, blaming the parts that the `deciding` paths name."""
+        data, text = tracked.history[min(row, len(tracked.history) - 1)], tracked.value_at(row)
+        is_changed = tracked.changes_at(row) if row else self.kind == "enum" or not is_blank(data)
+        inner = tracked.deciding_parts(deciding)
+        shade = self._shades[text] if self.kind == "enum" else 0
+        return LaneValue(tracked.label, self.kind, text, self._cells(data, inner), shade, is_changed, bool(inner))
+
+    def _cells(self, data: Data, deciding: Sequence[StatePath]) -> tuple[Cell, ...]:
+        elements, keys = _elements(data), {path[0] if path else "" for path in deciding}
+        if self.kind == "node_set":
+            return tuple(
+                Cell(format_value(node), 0, node in elements, node in keys or ("" in keys and node in elements))
+                for node in self._nodes
+            )
+        if self.kind != "sequence":
+            return ()
+        # A path that ends at the sequence, or in anything but an index, blames every element.
+        blames_all = not all(key.isdecimal() for key in keys)
+        return tuple(
+            Cell(" ".join(parts), self._shades[parts[0]], True, blames_all or str(index) in keys)
+            for index, parts in enumerate(map(self._cell_parts, elements))
+        )
+
+    def _cell_parts(self, element: Data) -> list[str]:
+        return [format_value(element[name]) for name in self._fields] or [format_value(element)]
+
+
+def is_blank(value: Data) -> bool:
+    """Return True if a value is None, False, zero or empty, or consists only of such values."""
+    if isinstance(value, dict) and "#map" in value:
+        return all(is_blank(item) for _, item in value["#map"])
+    return all(map(is_blank, value.values())) if isinstance(value, dict) else not value
+
+
+def is_enum(values: Iterable[Data], nodes: Sequence[str]) -> bool:
+    """Return True if the values are all booleans or all enum members."""
+    values = list(values)
+    is_boolean = all(isinstance(value, bool) for value in values)
+    return is_boolean or all(isinstance(value, str) and value not in nodes for value in values)
+
+
+def _kind_of(values: Sequence[Data], nodes: Sequence[str]) -> ValueKind:
+    if all(type(value) is int for value in values):
+        return "number"
+    if all(isinstance(value, list) for value in values):
+        return "sequence"
+    members = [member for value in values for member in _elements(value)]
+    is_set = all(isinstance(value, dict) and "#set" in value for value in values)
+    return "node_set" if is_set and members and all(member in nodes for member in members) else "text"
+
+
+def _elements(value: Data) -> list[Data]:
+    """Return the elements of a sequence or a set, or [] for any other value."""
+    elements = value.get("#set") if isinstance(value, dict) else value
+    return elements if isinstance(elements, list) else []
+
+
+def _distinguishing_fields(elements: Sequence[Data]) -> list[str]:
+    """Return the first field of a sequence's records and the fields in which they differ, or [] for other elements."""
+    names = list(record_fields(elements[0])) if elements else []
+    if any(list(record_fields(element)) != names for element in elements):
+        return []
+    return [*names[:1], *(name for name in names[1:] if any(item[name] != elements[0][name] for item in elements))]
+
+
+def _nodes_like(members: Sequence[str], nodes: Sequence[str]) -> list[str]:
+    """Return the nodes of the same types as `members`. The nodes of a type differ only in their number."""
+    prefixes = {member.rstrip(digits) for member in members}
+    return [node for node in nodes if node.rstrip(digits) in prefixes]
