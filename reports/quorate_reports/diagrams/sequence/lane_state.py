@@ -25,6 +25,8 @@ MAX_CONTEXT_LANES = 3
 MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
+MAX_ROW_WIDTH = 120
+"""The characters that the nodes share for a value that cannot be split."""
 
 
 class LaneState:
@@ -96,13 +98,15 @@ class LaneState:
                     parts.setdefault(part.label, []).append(part)
         if parts:
             return [smaller for part in parts.values() for smaller in self._split(part)]
-        return [group] if group and (fits or group[0].variable in self._requested) else []
+        width = max(MAX_VALUE_WIDTH, MAX_ROW_WIDTH // max(1, len(group)))
+        is_kept = all(tracked.variable in self._requested or self._fits(tracked, width) for tracked in group)
+        return [group] if group and is_kept else []
 
-    def _fits(self, tracked: TrackedVariable) -> bool:
+    def _fits(self, tracked: TrackedVariable, width: int = MAX_VALUE_WIDTH) -> bool:
         style = ValueStyle([tracked], self._nodes, colors_lane=False)
         values = (style.lane_value(tracked, start, ()) for start, _, _ in tracked.value_runs())
         texts = ("|".join(cell.text for cell in value.cells) or value.text for value in values)
-        return all(text_width(text) <= MAX_VALUE_WIDTH for text in texts)
+        return all(text_width(text) <= width for text in texts)
 
     def _matters(self, tracked: TrackedVariable) -> bool:
         """Return True if a value changes or decides the verdict."""
@@ -146,7 +150,9 @@ class LaneState:
             lanes += self._variable_lanes(name, MAX_VARIABLE_LANES - len(lanes))
         skipped = {*self._requested, *self._read, *self._timers()}
         others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
-        context = [leaf for leaf in others if leaf.ever_changes]
+        # A variable that only faults change is a fault budget, and the faults themselves are drawn.
+        rows = [number for number, step in enumerate(self._trace.steps) if step.failure is None]
+        context = [leaf for leaf in others if any(map(leaf.changes_at, rows))]
         if len(lanes) + len(context) <= MAX_CONTEXT_LANES and all(leaf.width <= MAX_CONTEXT_WIDTH for leaf in context):
             lanes += context
         # A single lane for the time replaces the lanes of all timers.

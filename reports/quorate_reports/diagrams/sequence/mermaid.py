@@ -6,9 +6,18 @@ import re
 from collections.abc import Iterator
 
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.text_values import blame_mark, drawn_values
 
-ARROW_SYNTAX = {"received": "->>", "again": "-->>", "kept": "-->>", "lost": "-x", "in flight": "--)"}
-REMARKS = {"again": " (again)", "kept": " (requeued)", "lost": " (lost)", "in flight": " (never received)"}
+ARROW_SYNTAX = {
+    "received": "->>",
+    "again": "-->>",
+    "kept": "-->>",
+    "read": "-->>",
+    "ignored": "->",
+    "lost": "-x",
+    "in flight": "--)",
+}
+REMARKS = {"again": "again", "kept": "requeued", "read": "read", "lost": "lost", "in flight": "still in flight"}
 SAFE_PUNCTUATION = " .,_()=[]{}:/+-!?*'"
 """The non-alphanumeric ASCII characters that have no special meaning in Mermaid text."""
 MAX_TEXT_SIZE = 50_000
@@ -65,7 +74,7 @@ class _MermaidWriter:
                 yield f"    {'    ' if loop_start is not None and number >= loop_start else ''}{line}"
         if loop_start is not None:
             yield "    end"
-        symbol = "✓" if diagram.is_witness else "✗"
+        symbol = blame_mark(diagram)
         summary = "<br/>".join(escape_mermaid(text) for text in (f"{symbol} {diagram.headline}", *diagram.reasons))
         yield f"    Note over {self._all_lanes()}: {summary}"
 
@@ -76,15 +85,26 @@ class _MermaidWriter:
         return self.first_id if self.first_id == self.last_id else f"{self.first_id},{self.last_id}"
 
     def _row_lines(self, number: int, row: DiagramRow) -> Iterator[str]:
-        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
-        if arrow is not None:
-            yield self._arrow_line(arrow)
+        yield from map(self._arrow_line, self.diagram.incoming_arrows.get(number, ()))
         if row.highlight in ("bad", "good"):
             yield f"rect {'rgba(197, 34, 31, 0.15)' if row.highlight == 'bad' else 'rgba(19, 115, 51, 0.15)'}"
         yield f"Note over {self._note_lanes(row)}: {self._note_text(row)}"
+        if row.lane is not None and row.callee is not None:
+            yield f"{self._lane_id(row.lane)}->>{self._lane_id(row.callee)}: {escape_mermaid(row.short_call)}"
+        yield from self._value_notes(number)
+        for milestone in row.milestones:
+            yield f"Note over {self._all_lanes()}: ★ {escape_mermaid(milestone)}"
         if row.highlight in ("bad", "good"):
             yield "end"
         yield from map(self._arrow_line, self.diagram.undelivered_arrows.get(number, ()))
+
+    def _value_notes(self, number: int) -> Iterator[str]:
+        """Yield a note with the values that a row draws on each lane."""
+        by_lane = dict[int, list[str]]()
+        for lane, text, _ in drawn_values(self.diagram, number):
+            by_lane.setdefault(lane, []).append(escape_mermaid(text))
+        for lane, texts in by_lane.items():
+            yield f"Note over {self._lane_id(lane)}: {'<br/>'.join(texts)}"
 
     def _note_lanes(self, row: DiagramRow) -> str:
         """Return the participants that a row's note spans: its lane and linked lanes, or all if it has no lane."""
@@ -104,7 +124,8 @@ class _MermaidWriter:
     def _arrow_line(self, arrow: MessageArrow) -> str:
         # An unreceived message without an addressee is drawn back to its sender.
         target = arrow.source if arrow.target is None else arrow.target
-        suffix = REMARKS.get(arrow.status, "")
+        remark = REMARKS.get(arrow.status, arrow.outcome)
+        suffix = f" ({remark})" if remark else ""
         if arrow.start is None:
             suffix += " (initially in flight)"
         elif arrow.is_delayed:

@@ -6,25 +6,37 @@ from collections.abc import Iterator
 
 from quorate.data.trace import Trace
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, Outage, SequenceDiagram, build_diagram
+from quorate_reports.diagrams.sequence.text_values import (
+    Placement,
+    blame_mark,
+    drawn_values,
+    overlay,
+    split_at_width,
+    stack_placements,
+)
 from quorate_reports.diagrams.text_spans import SpanLine, TextSpan, change_spans, variable_spans, wrap_spans
-from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
+from quorate_reports.text.columns import text_width
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_explanation, write_framed_trace
 from quorate_reports.text.view import StateView
 
 NUMBER_WIDTH = 7
-MIN_LANE_WIDTH, MAX_LANE_WIDTH = 6, 14
+MIN_LANE_WIDTH, MAX_LANE_WIDTH = 6, 18
+MIN_VALUE_WIDTH = 8
 MIN_NOTE_WIDTH = 34
 """If fewer columns remain next to the lanes, notes are written below their rows."""
 NOTE_INDENT = 10
 SPAN_STYLES = {"plain": "", "place": "", "old": DIM, "new": BOLD, "quiet": DIM}
+DELIVERY_NOTES = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}
+ARROW_GLYPHS = {"again": "┄", "read": "═"}
 
 
 def write_sequence(page: TextPage, diagram: SequenceDiagram) -> None:
     """Write a sequence diagram to a page.
 
     An arrow is drawn in the row of the step that receives the message, starting at the sender's lane. If other steps
-    intervened, it is labeled with the number of the sending step.
+    intervened, it is labeled with the number of the sending step. A value is written to the right of its lifeline.
     """
     _TextDiagramWriter(page, diagram).write()
 
@@ -37,9 +49,14 @@ class _TextDiagramWriter:
         self.inline_notes = available >= MIN_LANE_WIDTH
         if not self.inline_notes:
             available = (page.width - NUMBER_WIDTH) // lanes
-        longest = max(len(lane.name) for lane in diagram.lanes)
+        self.values = [list(drawn_values(diagram, number)) for number in range(len(diagram.rows))]
+        widths = [text_width(text) + 2 for values in self.values for _, text, _ in values]
+        longest = max([*widths, *(text_width(lane.name) for lane in diagram.lanes)])
         self.lane_width = max(2, min(available, max(longest + 2, 9), MAX_LANE_WIDTH))
-        self.lane_xs = [NUMBER_WIDTH + self.lane_width * i + self.lane_width // 2 for i in range(lanes)]
+        # Move the lifelines to the left of their columns, as far as the first name allows, to make room for values.
+        margin = max(3, text_width(diagram.lanes[0].name) // 2) if widths else self.lane_width
+        offset = min(margin, self.lane_width // 2)
+        self.lane_xs = [NUMBER_WIDTH + self.lane_width * i + offset for i in range(lanes)]
         self.notes_x = NUMBER_WIDTH + self.lane_width * lanes + 2 if self.inline_notes else NOTE_INDENT
         self.loop_start = (diagram.loop or 0) + 1 if diagram.returns else 0
         self.outages: list[Outage] = []
@@ -57,71 +74,94 @@ class _TextDiagramWriter:
             self._write_row(number, row)
         if len(self.diagram.rows) > 12:
             self._write_lane_names()
-        if any(row.partners or row.writes for row in self.diagram.rows):
-            self.page.line(("●: takes part in the step, or is changed by it", DIM), indent=2)
+        self._write_legend()
+
+    def _write_legend(self) -> None:
+        diagram, statuses = self.diagram, {arrow.status for arrow in self.diagram.arrows}
+        entries = {
+            "●: takes part in the step, or is changed by it": any(map(_marked_lanes, diagram.rows)),
+            "═▶: read from the network, not consumed": "read" in statuses,
+            "─⊘: delivered, but ignored or rejected": "ignored" in statuses,
+            "╌▷: still in flight": "in flight" in statuses,
+            f"{blame_mark(diagram)} after a value: it decides the result": any(
+                value.is_blamed for _, _, value in self.values[-1]
+            ),
+        }
+        for entry in (entry for entry, is_used in entries.items() if is_used):
+            self.page.line((entry, DIM), indent=2)
 
     def _write_lane_names(self) -> None:
         line = ""
         for lane, x in zip(self.diagram.lanes, self.lane_xs, strict=True):
-            name = lane.name if len(lane.name) < self.lane_width else f"{lane.name[: self.lane_width - 2]}…"
-            line = f"{line:{max(0, x - len(name) // 2)}}{name}"
+            name = lane.name
+            if text_width(name) >= self.lane_width:
+                name = f"{split_at_width(name, self.lane_width - 2)[0]}…"
+            line += " " * (x - text_width(name) // 2 - text_width(line)) + name
         self.page.line((line, BOLD), wraps=False)
 
     # -- rows
 
     def _write_row(self, number: int, row: DiagramRow) -> None:
-        lane_lines = [self._step_cells(number, row), *self._undelivered_arrow_lines(number)]
-        notes = list(self._note_lines(number, row))
-        for index in range(max(len(lane_lines), len(notes) if self.inline_notes else 0)):
-            cells = lane_lines[index] if index < len(lane_lines) else self._lifeline_cells()
-            label = f"{row.label if index == 0 else '':>5}  "
-            in_loop = bool(self.loop_start) and number >= self.loop_start
-            parts: list[Segment] = [("│", BAD), (label[1:], DIM)] if in_loop else []
-            parts = parts or [(label, BAD if row.highlight == "bad" else DIM)]
-            parts.append("".join(cells[NUMBER_WIDTH:]))
-            if self.inline_notes and index < len(notes):
-                parts += ["  ", *notes[index]]
+        drawn = [self._step_cells(number, row), *self._further_arrow_lines(number)]
+        drawn += self._undelivered_arrow_lines(number)
+        lane_lines: list[tuple[list[str], list[Placement]]] = [(cells, []) for cells in drawn]
+        lane_lines += [(self._lifeline_cells(), line) for line in stack_placements(self._value_placements(number))]
+        notes, label = list(self._note_lines(number, row)), row.label
+        in_loop = bool(self.loop_start) and number >= self.loop_start
+        while lane_lines or (notes and self.inline_notes):
+            cells, values = lane_lines.pop(0) if lane_lines else (self._lifeline_cells(), [])
+            parts: list[Segment] = [("│", BAD), (f"{label:>4}  ", DIM)] if in_loop else []
+            parts = parts or [(f"{label:>5}  ", BAD if row.highlight == "bad" else DIM)]
+            values_end = max((x + text_width(text) for x, text, _ in values), default=0)
+            parts += overlay("".join(cells), values, NUMBER_WIDTH)
+            # A long value takes the place of the note, which continues on the next line.
+            if self.inline_notes and notes and values_end <= len(cells):
+                parts += ["  ", *notes.pop(0)]
             self.page.line(*parts, wraps=False)
-        for line in [] if self.inline_notes else notes:
+            label = ""
+        for line in notes:
             self.page.line(" " * NOTE_INDENT, *line, wraps=False)
+
+    def _value_placements(self, number: int) -> list[Placement]:
+        """Place each value of a row to the right of its lifeline, splitting it at the edge of the page."""
+        placements = []
+        for lane, text, value in self.values[number]:
+            x = self.lane_xs[lane] + 2
+            style = (GOOD if self.diagram.is_witness else BAD) if value.is_blamed else "" if value.is_changed else DIM
+            pieces = split_at_width(text, max(MIN_VALUE_WIDTH, self.page.width - x))
+            placements += [(x, piece, style) for piece in pieces]
+        return placements
 
     def _note_lines(self, number: int, row: DiagramRow) -> Iterator[list[Segment]]:
         """Yield the lines of a row's note: its call, sent messages, changes and failure reasons."""
         width = max(20, self.page.width - self.notes_x)
         call = "" if row.call == row.label else row.call
         lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
-        remarks = [remark] if (remark := self._delivery_remark(number)) else []
-        undelivered = [arrow.full_text for arrow in self.diagram.undelivered_arrows.get(number, ())]
+        remarks = [*filter(None, map(_delivery_remark, self.diagram.incoming_arrows.get(number, ())))]
+        undelivered = list(self.diagram.undelivered_arrows.get(number, ()))
         for message in row.sent:
-            is_undelivered = message in undelivered
-            if is_undelivered:
-                undelivered.remove(message)
-            remarks.append(f"sends {message}{' (never received)' if is_undelivered else ''}")
+            arrow = next((arrow for arrow in undelivered if arrow.full_text == message), None)
+            if arrow is not None:
+                undelivered.remove(arrow)
+            remarks.append(f"sends {message}" + (f" ({arrow.outcome or 'still in flight'})" if arrow else ""))
+        # The messages that were in flight from the start have no step that sends them.
+        initial = self.diagram.undelivered_arrows.get(None, ()) if number == 0 else ()
+        remarks += [f"{arrow.full_text} is {arrow.outcome}" for arrow in initial if arrow.outcome]
         entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
         entries += [change_spans(change) for change in row.changes]
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
         lines += [(line, "") for spans in entries for line in wrap_spans(spans, width)]
+        lines += [(line, BOLD) for text in row.milestones for line in wrap_spans([(f"★ {text}", "plain")], width)]
         if row.fails:
             lines += [(line, BAD) for reason in self.diagram.reasons for line in wrap_spans([(reason, "plain")], width)]
         for line, style in lines:
             yield [(text, style or SPAN_STYLES[span_style]) for text, span_style in line]
 
-    def _delivery_remark(self, number: int) -> str:
-        """Describe an unusual delivery (delayed, repeated or lost) that ends at a row, or return ""."""
-        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
-        if arrow is None:
-            return ""
-        note = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}.get(arrow.status, "")
-        origin = "initially in flight" if arrow.start is None else ""
-        if arrow.start is not None and arrow.is_delayed and arrow.status != "kept":
-            origin = f"sent in step {arrow.start}"
-        return ", ".join(part for part in (note, origin) if part)
-
     # -- lanes
 
     def _lifeline_cells(self) -> list[str]:
         """Return one line of characters with only the lifelines, marking crashed and partitioned nodes."""
-        line = [" "] * (self.lane_xs[-1] + self.lane_width - self.lane_width // 2)
+        line = [" "] * (NUMBER_WIDTH + self.lane_width * len(self.lane_xs))
         for x in self.lane_xs:
             line[x] = "│"
         for outage in self.outages:
@@ -129,18 +169,20 @@ class _TextDiagramWriter:
         return line
 
     def _step_cells(self, number: int, row: DiagramRow) -> list[str]:
-        """Return the characters of a row's first line: the lifelines, the step's marker and its incoming arrow."""
+        """Return the characters of a row's first line: the lifelines, the step's marker and its first arrow."""
         line = self._lifeline_cells()
         if row.failure in ("partition", "heal"):
             end = self.lane_xs[self.diagram.node_lane_count - 1] + 2
             line[self.lane_xs[0] - 1 : end] = "┄" * (end - self.lane_xs[0] + 1)
-        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
-        if arrow is not None:
+        for arrow in self.diagram.incoming_arrows.get(number, ())[:1]:
             self._draw_arrow(line, arrow)
         for partner in self.diagram.linked_lanes(number) if row.lane is not None else ():
             self._draw_horizontal(line, self.lane_xs[row.lane or 0], self.lane_xs[partner], "─")
-        for partner in {*row.partners, *row.writes} - {row.lane}:
+        for partner in _marked_lanes(row):
             line[self.lane_xs[partner]] = "●"
+        if row.lane is not None and row.callee is not None:
+            x, is_rightward = self.lane_xs[row.callee], row.callee > row.lane
+            line[x - 1 if is_rightward else x + 1] = "▶" if is_rightward else "◀"
         if row.lane is not None:
             line[self.lane_xs[row.lane]] = "✗" if row.failure == "crash" or row.fails else "□" if row.is_guess else "■"
         return line
@@ -151,21 +193,23 @@ class _TextDiagramWriter:
         if source is None or source == target:
             x = target if target is not None else self.lane_xs[0]
             if source is None:
-                line[max(NUMBER_WIDTH, x - 3) : x] = "○─▶"[-min(3, x - NUMBER_WIDTH) :] if x > NUMBER_WIDTH else ""
+                line[max(NUMBER_WIDTH, x - 3) : x] = (
+                    f"○─{_arrowhead(arrow, 1)}"[-min(3, x - NUMBER_WIDTH) :] if x > NUMBER_WIDTH else ""
+                )
             elif x + 2 < len(line):
-                line[x + 1 : x + 3] = "◀╮"
+                line[x + 1 : x + 3] = f"{_arrowhead(arrow, -1)}╮"
             return
         if arrow.status == "lost":
             neighbor = source + (self.lane_width if arrow.source != len(self.lane_xs) - 1 else -self.lane_width)
             target = (source + (neighbor if target is None else target)) // 2
         assert target is not None
         direction = 1 if target > source else -1
-        self._draw_horizontal(line, source, target, "┄" if arrow.status == "again" else "─")
+        self._draw_horizontal(line, source, target, ARROW_GLYPHS.get(arrow.status, "─"))
         line[source] = "○" if arrow.start is None else "├" if direction > 0 else "┤"
         if arrow.status == "lost":
             line[target] = "✗"
             return
-        line[target - direction] = "▶" if direction > 0 else "◀"
+        line[target - direction] = _arrowhead(arrow, direction)
         send_step = str(arrow.start) if arrow.is_delayed and arrow.start is not None else ""
         if send_step and abs(target - source) > len(send_step) + 2:
             start = source + 1 if direction > 0 else source - len(send_step)
@@ -176,17 +220,46 @@ class _TextDiagramWriter:
         for x in range(min(source, target) + 1, max(source, target)):
             line[x] = "┼" if x in self.lane_xs and glyph == "─" else glyph
 
+    def _further_arrow_lines(self, number: int) -> Iterator[list[str]]:
+        """Yield a line for each of a row's incoming arrows except the first."""
+        for arrow in self.diagram.incoming_arrows.get(number, ())[1:]:
+            line = self._lifeline_cells()
+            self._draw_arrow(line, arrow)
+            yield line
+
     def _undelivered_arrow_lines(self, number: int) -> Iterator[list[str]]:
-        """Yield a text line with a short, dangling arrow for each message that a step sends and no step receives."""
+        """Yield a line for each message that a step sends and no step receives. It dangles unless it is ignored."""
         for arrow in self.diagram.undelivered_arrows.get(number, ()):
             if arrow.source is not None:
                 line, x = self._lifeline_cells(), self.lane_xs[arrow.source]
                 to_left = arrow.source == len(self.lane_xs) - 1 if arrow.target is None else arrow.target < arrow.source
-                if to_left and arrow.source:
+                if arrow.status == "ignored" and arrow.target is not None:
+                    self._draw_arrow(line, arrow)
+                elif arrow.status == "ignored":
+                    line[x : x + 3] = "├─⊘"[: len(line) - x]
+                elif to_left and arrow.source:
                     line[x - 2 : x + 1] = "◁╌┤"
                 else:
                     line[x : x + 3] = "├╌▷"[: len(line) - x]
                 yield line
+
+
+def _marked_lanes(row: DiagramRow) -> set[int]:
+    """Return the other lanes that take part in a step or are changed by it."""
+    return {lane for lane in (*row.partners, *row.writes) if lane != row.lane}
+
+
+def _arrowhead(arrow: MessageArrow, direction: int) -> str:
+    return "⊘" if arrow.status == "ignored" else "▶" if direction > 0 else "◀"
+
+
+def _delivery_remark(arrow: MessageArrow) -> str:
+    """Describe an unusual delivery (delayed, repeated, read, ignored or lost), or return ""."""
+    note = f"reads {arrow.full_text}" if arrow.status == "read" else DELIVERY_NOTES.get(arrow.status, arrow.outcome)
+    origin = "initially in flight" if arrow.start is None else ""
+    if arrow.start is not None and arrow.is_delayed and arrow.status != "kept":
+        origin = f"sent in step {arrow.start}"
+    return ", ".join(part for part in (note, origin) if part)
 
 
 def write_sequence_report(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
