@@ -291,7 +291,7 @@ def test_text_output_escapes_control_sequences(odd):
 
 
 GRAPH_KEYS = [
-    "format", "version", "model", "parameters", "group_by", "around", "radius", "lassos", "notes", "states", "steps",
+    "format", "version", "model", "parameters", "group_by", "around", "radius", "inevitable_after", "lassos", "notes", "states", "steps",
     "nodes", "edges", "reproduce",
 ]  # fmt: skip
 NODE_KEYS = ["id", "depth", "flags", "states", "state", "group", "violates", "fault", "step", "others"]
@@ -395,9 +395,57 @@ def test_around_selects_states_within_radius_of_trace(quorate, lights, saved, ra
     assert sum("trace" in edge["flags"] for edge in data["edges"]) == 2
 
 
-def test_radius_defaults_to_one(quorate, lights, saved):
-    explicit = quorate("show", lights, "--around", saved, "--radius", "1", "--format", "dot").out
-    assert quorate("show", lights, "--around", saved, "--format", "dot").out == explicit
+def test_radius_defaults_to_one_in_data_and_to_zero_in_drawings(quorate, lights, saved):
+    def show(fmt, *options):
+        return quorate("show", lights, "--around", saved, "--format", fmt, *options).out
+
+    assert json.loads(show("json"))["radius"] == 1
+    assert show("graphml") == show("graphml", "--radius", "1")
+    assert show("dot") == show("dot", "--radius", "0") != show("dot", "--radius", "1")
+
+
+def path_graph(inevitable_after):
+    """A trace s1 → s2 → s3 → s4 with a shortcut, a self-loop, a drawn neighbor and steps that are already counted."""
+    states = [{"x": number, "y": min(number, 1), "same": 0} for number in range(5)]
+    nodes = (
+        StateNode("s1", 0, {"initial": 1, "trace": 1}, states[0], step=0, others={"skip": 2}),
+        StateNode("s2", 1, {"trace": 1}, states[1], step=1),
+        StateNode("s3", 2, {"trace": 1}, states[2], step=2),
+        StateNode("s4", 3, {"trace": 1, "violating": 1}, states[3], step=3, violates=("small",)),
+        StateNode("s5", 1, {}, states[4]),
+    )
+    edges = (
+        *(StateEdge(f"s{number}", f"s{number + 1}", "up", {}, flags=frozenset({"trace"})) for number in (1, 2, 3)),
+        StateEdge("s1", "s3", "skip", {}),
+        StateEdge("s1", "s1", "wait", {}),
+        StateEdge("s1", "s5", "leave", {}),
+    )
+    return StateGraph("M", {}, nodes, edges, around="small", radius=0, inevitable_after=inevitable_after)
+
+
+def test_path_drawing_shows_changes_and_counts_side_branches():
+    drawing = build_drawing(path_graph(None))
+    assert [[text for text, _ in node.lines] for node in drawing.nodes[1:]] == [["x = 1, y = 1"], ["x = 2"], ["x = 3"]]
+    assert [node.omitted_steps for node in drawing.nodes] == [("4 other steps", "skip ×3, leave"), (), (), ()]
+    assert [(edge.source, edge.target) for edge in drawing.edges] == [("s1", "s2"), ("s2", "s3"), ("s3", "s4")]
+
+
+@pytest.mark.parametrize(("step", "marked"), [(None, []), (0, [0, 1, 2]), (2, [2]), (3, [])])
+def test_states_in_which_the_violation_is_inevitable_are_marked(step, marked):
+    nodes = build_drawing(path_graph(step)).nodes
+    assert [node.step for node in nodes if node.style == "inevitable"] == marked
+    assert [node.step for node in nodes if "inevitable" in node.title] == marked[:1]
+
+
+@needs_dot
+@pytest.mark.slow
+def test_graph_around_paxos_counterexample_fits_a_page(quorate):
+    assert quorate("check", "paxos:ForgetfulAcceptor", "--out", "here").code == Exit.SAFETY
+    [saved] = Path("here").glob("*.trace.json")
+    assert quorate("show", "paxos:ForgetfulAcceptor", "--around", saved, "-o", "near.svg").code == 0
+    width, height = map(float, ET.parse("near.svg").getroot().attrib["viewBox"].split()[2:])
+    assert width < 750
+    assert height < 1000
 
 
 # -- errors

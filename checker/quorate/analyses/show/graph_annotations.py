@@ -60,6 +60,8 @@ class GraphAnnotations:
             self.trace_positions.setdefault(number, position)
         for index in self._step_indices(trace, numbers):
             self.step_flags[index].add("trace")
+        if trace.kind == "deadlock":
+            self._mark_violating(numbers[-1], "deadlock")
         if trace.loop is not None or trace.kind == "recoverable":
             self.mark_lasso(trace, model)
 

@@ -62,6 +62,9 @@ class StateGraph(Renderable):
     `lassos` names the temporal properties whose counterexample cycles are marked. If the graph has only the states
     within `radius` steps of a trace, `around` is that trace's property or kind. `notes` describe what could not be
     decided. The variables in `hidden` are not drawn.
+
+    `inevitable_after` is the least number of trace steps after which every maximal execution violates the trace's
+    invariant, step invariant or deadlock freedom. It is None for other traces, and if that is undecided.
     """
 
     model: str
@@ -74,6 +77,7 @@ class StateGraph(Renderable):
     radius: int | None = None
     notes: tuple[str, ...] = ()
     hidden: tuple[str, ...] = ()
+    inevitable_after: int | None = None
 
     @property
     def states(self) -> int:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate.analyses.show.graph_annotations import GraphAnnotations
+from quorate.analyses.show.inevitability import find_inevitable_step
 from quorate.analyses.show.nodes_and_edges import build_grouped_graph, build_ungrouped_graph
 from quorate.analyses.show.results import StateEdge, StateGraph
 from quorate.compiler.build import ModelBuild, as_build
@@ -34,10 +35,11 @@ def state_graph(
 ) -> StateGraph:
     """Return the reachable states of a model and the steps between them, found by running it in native Python.
 
-    With `around`, include only the states of that trace and those within `radius` steps of them. `group_by` takes
-    expressions of the modeling language, in which `m` is the model; states that agree on all of them are merged.
-    Temporal properties are also checked, and the cycles of their counterexamples are marked. The code compiled for that
-    is cached in `cache_dir`, as in `check`.
+    With `around`, include only the states of that trace and those within `radius` steps of them, and search up
+    to `max_states` states for the step after which the violation is inevitable. `group_by` takes expressions of the
+    modeling language, in which `m` is the model; states that agree on all of them are merged. Temporal properties are
+    also checked, and the cycles of their counterexamples are marked. The code compiled for that is
+    cached in `cache_dir`, as in `check`.
 
     Raises LoadError if the model does not compile, `TooManyStatesError` if it has more than `max_states` states,
     UsageError if an expression or the trace does not fit the model, and KeyboardInterrupt if `interrupted` returns
@@ -50,6 +52,7 @@ def state_graph(
     keys = [StateExpression(model, text) for text in group_by]
     search = InterpretedSearch(model, max_states, interrupted)
     notes: tuple[str, ...] = ()
+    inevitable_after = None
     if around is None:
         annotations = GraphAnnotations(search.explore_all())
         lassos, notes = _find_lassos(build, interrupted)
@@ -57,6 +60,10 @@ def state_graph(
             annotations.mark_lasso(trace, model)
     else:
         annotations = _explore_around(search, around, radius)
+        inevitability = find_inevitable_step(model, around, max_states, interrupted)
+        inevitable_after = inevitability.step
+        if inevitability.reason:
+            notes = (f"when the violation becomes inevitable is undecided: {inevitability.reason}",)
     nodes, edges = build_grouped_graph(annotations, keys) if keys else build_ungrouped_graph(annotations)
     return StateGraph(
         model=type(model).__name__,
@@ -69,6 +76,7 @@ def state_graph(
         radius=None if around is None else radius,
         notes=notes,
         hidden=hidden_variables(model),
+        inevitable_after=inevitable_after,
     )
 
 

@@ -123,7 +123,7 @@ class StateCodec:
 
     def __init__(self, variables: tuple[tuple[str, Type], ...], layout: StateLayout) -> None:
         self._variables, self._layout = variables, layout
-        self._program_counters = [(name, kind) for name, kind in variables if _is_program_counter(kind)]
+        self._program_counters = [(name, kind) for name, kind in variables if is_program_counter(kind)]
         # Random walks reach the same final states repeatedly.
         self._is_terminated = functools.lru_cache(maxsize=10_000)(self._all_processes_done)
 
@@ -153,7 +153,7 @@ class StateCodec:
         return all(pc == DONE for pc in counters)
 
 
-def _is_program_counter(kind: Type) -> bool:
+def is_program_counter(kind: Type) -> bool:
     """Return True if `kind` is the type of a process's program counter, or of a map of them."""
     pc_type = kind.value_type if isinstance(kind, MapType) else kind
     return isinstance(pc_type, EnumType) and issubclass(pc_type.enum, ProcessLabel)

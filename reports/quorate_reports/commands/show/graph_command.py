@@ -18,6 +18,7 @@ from quorate_reports.cli.quantities import parse_count
 from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.show.options import ShowOptions, resolve_format, write_output_file
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
+from quorate_reports.diagrams.state_graph.folding import fold_side_branches
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
 from quorate_reports.diagrams.state_graph.json import graph_to_graphml, graph_to_json
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
@@ -56,6 +57,8 @@ class GraphCommand:
         trace = None if self.options.around is None else read_trace(self.options.around)
         instance = self._instantiate_model(trace)
         graph = self._build_graph(instance, trace)
+        if self.format in DRAWING_FORMATS and graph.radius == 0:
+            graph = fold_side_branches(graph)
         content = self._serialize(graph, self._reproduce_command(instance))
         if self.options.out is None:
             self.page.verbatim(content.decode())
@@ -70,6 +73,8 @@ class GraphCommand:
     def _save_drawing(self, graph: StateGraph) -> None:
         """Save the graph as SVG (or DOT without Graphviz) and print its path, unless it is too large to read."""
         self.page.blank()
+        if self.options.radius is None:
+            graph = fold_side_branches(graph)
         if len(graph.nodes) > self.max_nodes:
             self.page.line(f"Too large to draw (more than {self.max_nodes} nodes); merge states with --group-by.")
             return
@@ -95,8 +100,10 @@ class GraphCommand:
     def _build_graph(self, instance: Model, trace: Trace | None) -> StateGraph:
         """Build the state graph. Raises UsageError, with suggestions, if it exceeds a size limit."""
         options, is_drawn = self.options, self.format in DRAWING_FORMATS
-        radius = 1 if options.radius is None else options.radius
-        limit = min(self.max_nodes, self.max_states) if is_drawn and not options.group_by else self.max_states
+        draws_states = is_drawn and not options.group_by
+        radius = (0 if draws_states else 1) if options.radius is None else options.radius
+        # Around a trace, the limit also bounds the search for the inevitable step, whose states are not drawn.
+        limit = min(self.max_nodes, self.max_states) if draws_states and trace is None else self.max_states
         try:
             graph = state_graph(
                 instance,

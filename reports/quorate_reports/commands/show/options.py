@@ -77,7 +77,7 @@ class ShowOptions:
     )
     radius: int | None = option(
         "--radius",
-        "Maximum distance from that trace, in steps.  [default: 1]",
+        "Include states up to N steps from that trace.  [default: 0 in drawings, else 1]",
         metavar="N",
         type=int_range(0, 99),
         group=GRAPH,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import textwrap
+
 from quorate.analyses.show.results import StateGraph
 from quorate.data.trace import Trace
 from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph.labels import (
     LEGEND,
-    MAX_LINE_CHARS,
     STUTTER_LABEL,
     DrawnEdge,
     DrawnNode,
@@ -15,11 +16,14 @@ from quorate_reports.diagrams.state_graph.labels import (
     GraphStyle,
     build_drawing,
 )
-from quorate_reports.diagrams.text_spans import escape_html, wrap_label
+from quorate_reports.diagrams.text_spans import escape_html
 from quorate_reports.text.wording import WITNESS_KINDS, trace_headline
 
 SANS_FACE, MONO_FACE = "DejaVu Sans,Helvetica,Arial,sans-serif", "DejaVu Sans Mono,Menlo,Consolas,monospace"
 """Font lists for Graphviz, which measures text with the first font that is installed."""
+
+MONO_CHAR_POINTS = 6.8
+MAX_TITLE_CHARS, MAX_REMARK_CHARS = 60, 100
 
 STYLE_COLORS: dict[GraphStyle, tuple[str, str]] = {
     "plain": (LIGHT.shared, LIGHT.shared_fill),
@@ -27,6 +31,7 @@ STYLE_COLORS: dict[GraphStyle, tuple[str, str]] = {
     "trace": (LIGHT.node, LIGHT.node_fill),
     "ending": (LIGHT.soft, LIGHT.line),
     "loop": (LIGHT.bad, LIGHT.bad_fill),
+    "inevitable": (LIGHT.warn, LIGHT.warn_fill),
     "bad": (LIGHT.bad, LIGHT.bad_fill),
     "fault": (LIGHT.bad, LIGHT.bad_fill),
     "open": (LIGHT.shared, LIGHT.ground),
@@ -42,20 +47,26 @@ def trace_graph_to_dot(trace: Trace, graph: StateGraph) -> str:
 def graph_to_dot(graph: StateGraph, *, headline: str = "") -> str:
     """Render a state graph as DOT, titled with `headline` or else with the model.
 
-    Node IDs are s1, s2, … for states, g1, … for merged states and f1, … for failed steps. A node shows the variables
-    that vary, and its tooltip the full state. For further processing, use JSON or GraphML instead.
+    Node IDs are s1, s2, … for states, g1, … for merged states and f1, … for failed steps; s1_others counts the side
+    branches of s1. A node shows the variables that vary, and its tooltip the full state. For further processing, use
+    JSON or GraphML instead.
     """
     drawing = build_drawing(graph)
+    spacing = "ranksep=0.12, nodesep=0.4" if drawing.is_path else "ranksep=0.4, nodesep=0.35"
+    # The states of a path share one width, so that their numbers and side branches line up.
+    longest = max((len(text) for node in drawing.nodes for text, _ in node.lines), default=0)
+    path_width = round(max(longest, 42) * MONO_CHAR_POINTS) + 10 if drawing.is_path else None
     lines = [
         "// back edges are written from head to tail, with dir=back",
         "digraph states {",
-        f"  graph [label=<{_title_table(drawing, headline)}>, labelloc=t, rankdir=TB, ranksep=0.4, nodesep=0.35]",
+        f"  graph [label=<{_title_table(drawing, headline)}>, labelloc=t, rankdir=TB, {spacing}]",
         f'  graph [fontname="{SANS_FACE}", bgcolor="{LIGHT.ground}", pad=0.2]',
         f'  node [shape=box, margin=0, width=0, height=0, fontname="{MONO_FACE}", fontsize=11]',
         f'  edge [fontname="{MONO_FACE}", fontsize=10, fontcolor="{LIGHT.soft}", arrowsize=0.7]',
         f'  edge [color="{LIGHT.shared}"]',
         "",
-        *(_node_statement(node) for node in drawing.nodes),
+        *(_node_statement(node, path_width) for node in drawing.nodes),
+        *(_side_branch_statement(node) for node in drawing.nodes if node.omitted_steps),
         "",
         *(_edge_statement(edge) for edge in drawing.edges),
         "}",
@@ -71,8 +82,8 @@ def _title_table(drawing: GraphDrawing, headline: str) -> str:
         for style in drawing.legend_styles
     )
     lines = [drawing.title, *drawing.remarks] if headline else drawing.remarks
-    remarks = "<BR/>".join(escape_html(remark) for remark in lines)
-    title = f'<FONT POINT-SIZE="15"><B>{escape_html(headline or drawing.title)}</B></FONT>'
+    remarks = "<BR/>".join(_wrap_html(remark, MAX_REMARK_CHARS) for remark in lines)
+    title = f'<FONT POINT-SIZE="15"><B>{_wrap_html(headline or drawing.title, MAX_TITLE_CHARS)}</B></FONT>'
     small = f'POINT-SIZE="10" COLOR="{LIGHT.soft}"'
     rows = f"<TR><TD>{title}</TD></TR><TR><TD><FONT {small}>{remarks}</FONT></TD></TR>"
     if cells:
@@ -83,6 +94,10 @@ def _title_table(drawing: GraphDrawing, headline: str) -> str:
     return f'<TABLE BORDER="0" CELLBORDER="0" CELLSPACING="0" CELLPADDING="2">{rows}</TABLE>'
 
 
+def _wrap_html(text: str, width: int) -> str:
+    return "<BR/>".join(map(escape_html, textwrap.wrap(text, width, break_on_hyphens=False)))
+
+
 def _legend_swatch(style: GraphStyle) -> str:
     border, fill = STYLE_COLORS[style]
     dashed = ' STYLE="DASHED"' if style in ("fault", "open") else ""
@@ -90,24 +105,35 @@ def _legend_swatch(style: GraphStyle) -> str:
     return f'<TD BORDER="{1 if style == "open" else 2}" COLOR="{border}" BGCOLOR="{fill}"{dashed} {size}></TD>'
 
 
-def _node_statement(node: DrawnNode) -> str:
+def _node_statement(node: DrawnNode, path_width: int | None) -> str:
     border, fill = STYLE_COLORS[node.style]
     violated = "".join(f'   <FONT COLOR="{LIGHT.bad}">{escape_html(text)}</FONT>' for text in node.violates)
     title = f'<FONT FACE="{SANS_FACE}"><B>{escape_html(node.title)}{violated}</B></FONT>'
-    rows = f'<TR><TD ALIGN="LEFT" BGCOLOR="{fill}">{title}</TD></TR>' if node.title or violated else ""
+    cell = 'TD ALIGN="LEFT"' if path_width is None else f'TD ALIGN="LEFT" WIDTH="{path_width}"'
+    rows = f'<TR><{cell} BGCOLOR="{fill}">{title}</TD></TR>' if node.title or violated else ""
     if node.lines:
         body = "".join(f'{_html_line(*line)}<BR ALIGN="LEFT"/>' for line in node.lines)
-        rows += f'<TR><TD ALIGN="LEFT" BALIGN="LEFT">{body}</TD></TR>'
-    if node.omitted_steps:
-        others = "<BR/>".join(
-            escape_html(line) for line in wrap_label(f"or {', '.join(node.omitted_steps)}", MAX_LINE_CHARS)
-        )
-        rows += f'<TR><TD ALIGN="LEFT" BALIGN="LEFT"><FONT COLOR="{LIGHT.soft}">{others}</FONT></TD></TR>'
+        rows += f'<TR><{cell} BALIGN="LEFT">{body}</TD></TR>'
+    if path_width is not None and node.step is not None:
+        # A number beside the text needs less height than a title row.
+        number = f'<TD ROWSPAN="{rows.count("<TR>") or 1}" BGCOLOR="{fill}" WIDTH="26"><B>{node.step}</B></TD>'
+        rows = (rows or f"<TR><{cell}></TD></TR>").replace("<TR>", f"<TR>{number}", 1)
     label = f'<TABLE BORDER="0" CELLBORDER="0" CELLSPACING="0" CELLPADDING="4">{rows or "<TR><TD></TD></TR>"}</TABLE>'
     attrs = [f'color="{border}"', f"penwidth={1 if node.style in ('plain', 'initial') else 2}"]
+    if path_width is not None:
+        attrs += ["group=path", "margin=0.02"]
     if node.style == "fault" or node.has_hidden_steps:
         attrs.append("style=dashed")
     return f"  {node.id} [label=<{label}>, {', '.join(attrs)}, tooltip={_quote_dot(node.tooltip)}]"
+
+
+def _side_branch_statement(node: DrawnNode) -> str:
+    """Return a dashed arrow from `node` to a note beside it that counts the steps that are not drawn."""
+    total, *actions = map(escape_html, node.omitted_steps)
+    text = "".join(f'{line}<BR ALIGN="LEFT"/>' for line in (f"<B>{total}</B>", *actions))
+    style = f'shape=plaintext, margin=0.04, fontsize=10, fontcolor="{LIGHT.soft}"'
+    note = f"{node.id}_others"
+    return f"  {{ rank=same; {note} [label=<{text}>, {style}]; {node.id} -> {note} [style=dashed] }}"
 
 
 def _edge_statement(edge: DrawnEdge) -> str:

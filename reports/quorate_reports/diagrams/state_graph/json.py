@@ -23,6 +23,7 @@ def graph_to_data(graph: StateGraph, *, reproduce: str) -> dict[str, Any]:
         "group_by": list(graph.group_by),
         "around": graph.around,
         "radius": graph.radius,
+        "inevitable_after": graph.inevitable_after,
         "lassos": list(graph.lassos),
         "notes": list(graph.notes),
         "states": graph.states,

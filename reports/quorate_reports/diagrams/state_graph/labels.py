@@ -8,15 +8,18 @@ from typing import Literal
 
 from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate.data.trace import Data
+from quorate_reports.diagrams.state_graph.folding import fold_side_branches
 from quorate_reports.diagrams.text_spans import wrap_label
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_value, printable
 from quorate_reports.text.wording import format_model_call, pluralize
 
-GraphStyle = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open"]
+GraphStyle = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open", "inevitable"]
 
 MAX_LINE_CHARS = 38
 """The maximum line length of node text and edge labels."""
+MAX_PATH_CHARS = 64
+"""The same limit for a drawing of only a trace, which has one state per row."""
 MAX_NODE_LINES = 12
 MAX_EDGE_LABELS = 5
 STUTTER_LABEL = "forever"
@@ -24,6 +27,7 @@ STUTTER_LABEL = "forever"
 LEGEND: dict[GraphStyle, str] = {
     "trace": "on the trace",
     "loop": "in a loop that violates a property",
+    "inevitable": "violation inevitable",
     "bad": "violates a property",
     "fault": "a step that fails",
     "open": "has successors not shown",
@@ -34,7 +38,7 @@ LEGEND: dict[GraphStyle, str] = {
 @dataclass(frozen=True)
 class DrawnNode:
     """The displayed content of a graph node. `lines` pairs each line of text with whether the last trace step changed
-    it. `omitted_steps` lead to nodes that are not drawn."""
+    it. `omitted_steps` lead to nodes that are not drawn. `step` is its position in the trace."""
 
     id: str
     title: str
@@ -44,6 +48,7 @@ class DrawnNode:
     style: GraphStyle
     has_hidden_steps: bool = False
     omitted_steps: tuple[str, ...] = ()
+    step: int | None = None
 
 
 @dataclass(frozen=True)
@@ -61,18 +66,20 @@ class DrawnEdge:
 
 @dataclass(frozen=True)
 class GraphDrawing:
-    """The displayed content of a state graph. `legend_styles` and `remarks` make up the legend."""
+    """The displayed content of a state graph. `legend_styles` and `remarks` make up the legend. `is_path` means that
+    only the states of a trace are drawn."""
 
     title: str
     nodes: tuple[DrawnNode, ...]
     edges: tuple[DrawnEdge, ...]
     legend_styles: tuple[GraphStyle, ...]
     remarks: tuple[str, ...]
+    is_path: bool = False
 
 
 def build_drawing(graph: StateGraph) -> GraphDrawing:
     """Build a drawing that shows only varying variables, merges parallel steps and omits self-loops outside traces."""
-    graph = _drop_hidden_variables(graph)
+    graph = _drop_hidden_variables(fold_side_branches(graph) if _is_path(graph) else graph)
     varying = _varying_variables(graph.nodes)
     by_step: dict[int | None, StateNode] = {node.step: node for node in graph.nodes if node.step is not None}
     nodes = tuple(_build_node(node, graph, varying, by_step) for node in graph.nodes)
@@ -81,9 +88,22 @@ def build_drawing(graph: StateGraph) -> GraphDrawing:
     if any(node.has_hidden_steps for node in nodes):
         styles.add("open")
     title = format_model_call(graph.model, graph.parameters)
-    return GraphDrawing(
-        title, nodes, edges, tuple(style for style in LEGEND if style in styles), _legend_remarks(graph)
-    )
+    legend = tuple(style for style in LEGEND if style in styles)
+    return GraphDrawing(title, nodes, edges, legend, _legend_remarks(graph), _is_path(graph))
+
+
+def describe_inevitability(graph: StateGraph) -> list[str]:
+    """Return a sentence on when the violation of the trace becomes inevitable, or nothing if that is unknown."""
+    step = graph.inevitable_after
+    if step is None:
+        return []
+    if step == 0:
+        return ["every execution from the initial state of the trace reaches a violation"]
+    return [f"the violation can be avoided until step {step} is taken"]
+
+
+def _is_path(graph: StateGraph) -> bool:
+    return graph.radius == 0 and not graph.group_by
 
 
 def _drop_hidden_variables(graph: StateGraph) -> StateGraph:
@@ -117,17 +137,16 @@ def _build_node(
         return DrawnNode(node.id, f"fails: {printable(node.fault.kind)}", (), tuple(lines), message, "fault")
     parent = by_step.get(node.step - 1) if node.step else None
     lines, tooltip = [], list(violates)
+    width = MAX_PATH_CHARS if _is_path(graph) else MAX_LINE_CHARS
     if node.state is not None:
-        if parent is not None and parent.state is not None and graph.radius == 0:
+        if parent is not None and parent.state is not None and _is_path(graph):
             # Only the trace is drawn, with no neighboring states to compare, so show just the step's changes.
-            diffs = diff_states(parent.state, node.state)
-            lines += [
-                (line, False) for change in diffs for line in _wrap_words(format_assignment(change).split(" "), 4)
-            ]
+            changes = [format_assignment(change) for change in diff_states(parent.state, node.state)]
+            lines += [(line, False) for line in _pack_changes(changes)]
             varying = ()
         for name in varying:
             is_changed = parent is not None and parent.state is not None and parent.state[name] != node.state[name]
-            lines += [(line, is_changed) for line in _wrap_variable(name, node.state[name], 4)]
+            lines += [(line, is_changed) for line in _wrap_variable(name, node.state[name], 4, width)]
         tooltip += (f"{printable(name)} = {format_value(value)}" for name, value in node.state.items())
     for expression, value in zip(graph.group_by, node.group or (), strict=False):
         lines += [(line, False) for line in _wrap_variable("" if len(graph.group_by) == 1 else expression, value, 6)]
@@ -135,19 +154,37 @@ def _build_node(
     if len(lines) > MAX_NODE_LINES:
         lines = [*lines[: MAX_NODE_LINES - 1], ("…", False)]
     on_trace = node.step is not None
-    omitted = [
-        f"{printable(name)} ×{number:,}" if number > 1 else printable(name) for name, number in node.others.items()
-    ]
     return DrawnNode(
         node.id,
-        _node_title(node, around=graph.around is not None),
+        _node_title(node, graph),
         violates,
         tuple(lines),
         "\n".join(tooltip),
-        _node_style(node),
+        "inevitable" if _is_inevitable(node, graph) else _node_style(node),
         has_hidden_steps="hidden" in node.flags and not on_trace,
-        omitted_steps=tuple(omitted) if on_trace and not violates else (),
+        omitted_steps=_format_side_branches(node.others) if on_trace and not violates else (),
+        step=node.step,
     )
+
+
+def _pack_changes(changes: Sequence[str]) -> list[str]:
+    """Join assignments into comma-separated lines. An assignment is wrapped only if it exceeds a line by itself."""
+    lines: list[str] = []
+    for change in changes:
+        if lines and len(lines[-1]) + len(change) + 2 <= MAX_PATH_CHARS:
+            lines[-1] += f", {change}"
+        else:
+            lines += _wrap_words(change.split(" "), 4, MAX_PATH_CHARS)
+    return lines
+
+
+def _format_side_branches(others: Mapping[str, int]) -> tuple[str, ...]:
+    """Return the number of steps that leave the trace, followed by wrapped lines that count them by action."""
+    if not others:
+        return ()
+    counts = [f"{printable(name)} ×{count:,}" if count > 1 else printable(name) for name, count in others.items()]
+    words = [*(f"{text}," for text in counts[:-1]), counts[-1]]
+    return (pluralize(sum(others.values()), "other step"), *(line.strip() for line in _wrap_words(words, 3)))
 
 
 TITLES = {
@@ -159,16 +196,26 @@ TITLES = {
 }
 
 
-def _node_title(node: StateNode, *, around: bool) -> str:
+def _node_title(node: StateNode, graph: StateGraph) -> str:
     """Return a graph node's title: its step number in the trace or its count of merged states, plus any flags."""
-    parts = [str(node.step)] if node.step else []
+    around = graph.around is not None
+    parts = [str(node.step)] if node.step and not _is_path(graph) else []
     if node.group is not None:
         parts = [pluralize(node.states, "state")]
     for flag, number in node.flags.items():
         # For a violating state, it is irrelevant that the execution cannot continue.
         if flag in TITLES and not (node.violates and flag in ("terminal", "still")) and not (around and flag == "cut"):
             parts.append(TITLES[flag] if node.group is None or number == node.states else f"{number:,} {TITLES[flag]}")
+    if node.step == graph.inevitable_after and _is_inevitable(node, graph):
+        parts.append("from here on, the violation is inevitable")
     return " · ".join(parts)
+
+
+def _is_inevitable(node: StateNode, graph: StateGraph) -> bool:
+    """Return True for a state of the trace that precedes the violation and from which it cannot be avoided."""
+    if node.step is None or graph.inevitable_after is None or node.step < graph.inevitable_after or node.violates:
+        return False
+    return any(edge.source == node.id and "trace" in edge.flags for edge in graph.edges)
 
 
 def _node_style(node: StateNode) -> GraphStyle:
@@ -200,7 +247,8 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
         ordered = sorted(edges, key=lambda edge: not edge.flags)
         labels = [_edge_label(edge) for edge in ordered]
         shown = labels if len(labels) <= MAX_EDGE_LABELS else labels[: MAX_EDGE_LABELS - 1]
-        lines = [line for label in shown for line in wrap_label(label, MAX_LINE_CHARS)]
+        width = MAX_LINE_CHARS + 8 if _is_path(graph) else MAX_LINE_CHARS
+        lines = [line for label in shown for line in wrap_label(label, width)]
         if len(shown) < len(labels):
             lines.append(f"and {len(labels) - len(shown)} more")
         is_back = ranks[target] < ranks[source]
@@ -228,7 +276,7 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
     """Return the legend's remarks: the size of the graph, how states were merged and what was omitted."""
     remarks = [f"{pluralize(graph.states, 'state')}, {pluralize(graph.steps, 'step')}"]
     if graph.around is not None:
-        near = {0: "and the other actions enabled along it", 1: "and all states within one step of it"}
+        near = {0: "with the variables that each step changes", 1: "and all states within one step of it"}
         remarks = [f"the trace {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
     if graph.group_by:
         remarks.append(f"grouped by {', '.join(printable(text) for text in graph.group_by)}")
@@ -241,7 +289,7 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
         remarks += wrap_label(f"constant in all states: {', '.join(constants)}", 100)
     if graph.around is None:
         remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
-    return (*remarks, *map(printable, graph.notes))
+    return (*remarks, *describe_inevitability(graph), *map(printable, graph.notes))
 
 
 def _format_constants(nodes: Sequence[StateNode]) -> list[str]:
@@ -252,9 +300,10 @@ def _format_constants(nodes: Sequence[StateNode]) -> list[str]:
     return [f"{printable(name)} = {format_value(value)}" for name, value in states[0].items() if name not in varying]
 
 
-def _wrap_variable(name: str, value: Data, max_lines: int) -> list[str]:
+def _wrap_variable(name: str, value: Data, max_lines: int, width: int = MAX_LINE_CHARS) -> list[str]:
     """Format `name = value` as at most `max_lines` lines, breaking between the elements of a collection."""
-    return _wrap_words([f"{printable(name)} =", *_value_tokens(value)] if name else _value_tokens(value), max_lines)
+    tokens = _value_tokens(value)
+    return _wrap_words([f"{printable(name)} =", *tokens] if name else tokens, max_lines, width)
 
 
 def _value_tokens(value: Data) -> list[str]:
@@ -271,13 +320,13 @@ def _value_tokens(value: Data) -> list[str]:
     return [*(f"{text}," for text in tokens[:-1]), f"{tokens[-1]}{formatted[-1]}"]
 
 
-def _wrap_words(words: Sequence[str], limit: int) -> list[str]:
+def _wrap_words(words: Sequence[str], limit: int, width: int = MAX_LINE_CHARS) -> list[str]:
     """Wrap words into at most `limit` lines with a hanging indent, ending in an ellipsis if truncated."""
     lines: list[str] = []
     for word in words:
-        if lines and len(lines[-1]) + 1 + len(word) <= MAX_LINE_CHARS:
+        if lines and len(lines[-1]) + 1 + len(word) <= width:
             lines[-1] = f"{lines[-1]} {word}"
             continue
-        for start in range(0, len(word), MAX_LINE_CHARS - 2) or [0]:
-            lines.append(f"{'  ' if lines else ''}{word[start : start + MAX_LINE_CHARS - 2]}")
-    return lines if len(lines) <= limit else [*lines[: limit - 1], f"{lines[limit - 1][: MAX_LINE_CHARS - 2]} …"]
+        for start in range(0, len(word), width - 2) or [0]:
+            lines.append(f"{'  ' if lines else ''}{word[start : start + width - 2]}")
+    return lines if len(lines) <= limit else [*lines[: limit - 1], f"{lines[limit - 1][: width - 2]} …"]

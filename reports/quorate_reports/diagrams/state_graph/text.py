@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from quorate.analyses.show.results import StateGraph, StateNode
+from quorate_reports.diagrams.state_graph.labels import describe_inevitability
 from quorate_reports.text.console import BAD, DIM, WARN, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_model_line
@@ -34,6 +35,8 @@ def write_graph_summary(page: TextPage, graph: StateGraph, *, reproduce: str | N
     depths = [node.depth for node in graph.nodes if node.depth is not None]
     if depths and graph.around is None:
         page.line(f"at most {pluralize(max(depths), 'step')} from an initial state")
+    for remark in describe_inevitability(graph):
+        page.line(remark)
     page.blank()
     _write_flag_counts(page, graph)
     if graph.group_by:
