@@ -68,6 +68,20 @@ class StepData:
 
 
 @dataclass(frozen=True)
+class UnhandledMessage:
+    """A message that stays in transit at the end of a lasso or deadlock because delivering it has no effect.
+
+    A fair `handler` accepts it on `node` (if known) and changes nothing. If `is_rejected`, no handler is enabled for
+    it, and `handler` names all handlers of its type.
+    """
+
+    message: Data
+    handler: str
+    node: str | None = None
+    is_rejected: bool = False
+
+
+@dataclass(frozen=True)
 class Fault:
     """A runtime error in a step of a model.
 
@@ -136,6 +150,7 @@ class Trace(Renderable, Sequence["Step"]):
     reads: tuple[str, ...] = ()
     is_stuck: bool = False
     hidden: tuple[str, ...] = ()
+    unhandled: tuple[UnhandledMessage, ...] = ()
 
     @builtins.property
     def explanation(self) -> str | None:

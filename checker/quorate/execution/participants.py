@@ -6,12 +6,14 @@ indexed by it) is not a participant.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from quorate.data.trace import Fault, StepData, Trace
+from quorate.data.trace import Fault, StepData, Trace, UnhandledMessage
+from quorate.execution.actors import Actors
 from quorate.execution.explain_property import Reason, with_explanation
+from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
 from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
@@ -19,7 +21,7 @@ from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
-from quorate.language.state import Transition, value_to_data
+from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
 from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, OptionType, Type, loss_actions, node_types
 
@@ -38,6 +40,7 @@ class Participants:
     def __init__(self, model: Model) -> None:
         self._model = model
         self._types = _participant_types(model)
+        self._actors = Actors(model, self._types, RECIPIENT_FIELDS)
         self._ticks = [action.name for action in model.actions if is_generated_tick(action)]
         # These steps belong to the node that runs the process.
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
@@ -77,14 +80,35 @@ class Participants:
     ) -> Trace:
         """Convert an execution to a trace. `name` is the property concerned, and `reason` explains its violation."""
         replay_processes(self._model, run)
-        converted = (self.step_data(step, is_guess=number in run.inferred) for number, step in enumerate(run.steps, 1))
+        converted = (
+            self._step_from(before, step, is_guess=number in run.inferred)
+            for number, (before, step) in enumerate(zip(run.states, run.steps, strict=False), 1)
+        )
         steps = StepData(None, {}, run.start.to_data()), *converted
         model, parameters = type(self._model).__name__, self._model.parameter_values
         hidden = hidden_variables(self._model)
         if fault is not None and (method := transaction_of(self._model, fault.action)):
             fault = replace(fault, transaction=method)
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
+        if loop is not None or kind == "deadlock":
+            trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         return with_property_info(with_explanation(trace, reason), self._model)
+
+    def _step_from(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
+        """Convert a step, adding the facts that depend on the preceding state: the messages read and the actor."""
+        data = self.step_data(step, is_guess=is_guess)
+        if data.is_tick or (data.failure is not None and data.received is None):
+            return data
+        read = tuple(map(value_to_data, messages_read(self._model, before, step)))
+        return replace(data, read=read, actor="" if data.node or data.failure else self._actors.actor_of(before, step))
+
+    def _unhandled(self, final_states: Sequence[State]) -> Iterator[UnhandledMessage]:
+        """Yield the messages that are ignored or rejected in the states in which an execution stays forever."""
+        for step in ignored_deliveries(self._model, final_states):
+            data = self.step_data(step)
+            yield UnhandledMessage(data.received, step.action, data.node)
+        for message, handlers in rejected_messages(self._model, final_states).items():
+            yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True)
 
     def _node_name(self, value: NodeValue) -> str:
         """Return a node's name, prefixed with its type if a node of another type has the same name."""

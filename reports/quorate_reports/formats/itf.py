@@ -89,6 +89,8 @@ def _encode_step(step: StepData) -> dict[str, Any]:
         "node": step.node,
         "received": None if step.received is None else _encode(step.received),
         "sent": [_encode(message) for message in step.sent] or None,
+        "read": [_encode(message) for message in step.read] or None,
+        "actor": step.actor or None,
         "failure": step.failure,
         "is_tick": step.is_tick or None,
         "is_guess": step.is_guess or None,

@@ -89,6 +89,7 @@ class _ItfReader:
             meta = read_field(state, "#meta", dict, optional=True) or state
             arguments = read_field(meta, "arguments", dict)
             sent = read_field(meta, "sent", list, optional=True) or []
+            read = read_field(meta, "read", list, optional=True) or []
             return StepData(
                 read_field(meta, "action", str, optional=True),
                 {name: self.read_field(arguments, name, context) for name in arguments},
@@ -96,6 +97,8 @@ class _ItfReader:
                 node=read_field(meta, "node", str, optional=True),
                 received=self.read_field(meta, "received", context) if "received" in meta else None,
                 sent=tuple(self.read_value(message, f"{context}: sent", MAX_NESTING_DEPTH) for message in sent),
+                read=tuple(self.read_value(message, f"{context}: read", MAX_NESTING_DEPTH) for message in read),
+                actor=read_field(meta, "actor", str, optional=True) or "",
                 failure=read_field(meta, "failure", str, optional=True),
                 is_tick=read_field(meta, "is_tick", bool, optional=True) or False,
                 is_guess=read_field(meta, "is_guess", bool, optional=True) or False,

@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
+from dataclasses import asdict
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace
+from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace, UnhandledMessage
 from quorate.host.files import portable_path, safe_file_name
 from quorate_reports.formats.legacy_traces import upgrade_legacy_metadata
 
@@ -46,6 +47,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         "is_stuck": trace.is_stuck,
         "fault": None if trace.fault is None else fault_to_data(trace.fault),
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
+        **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
     }
 
 
@@ -93,6 +95,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "is_stuck": read_field(data, "is_stuck", bool, optional=True) or False,
         "fault": None if fault is None else fault_from_data(fault),
         "hidden": read_unique_names(data, "hidden"),
+        "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
     }
 
 
@@ -108,6 +111,8 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
         "is_tick": step.is_tick,
         "is_guess": step.is_guess,
         **({"title": step.title} if step.title else {}),
+        **({"read": list(step.read)} if step.read else {}),
+        **({"actor": step.actor} if step.actor else {}),
         **({"milestones": list(step.milestones)} if step.milestones else {}),
     }
 
@@ -218,11 +223,24 @@ def _step_from_data(data: Any, index: int) -> StepData:
             failure=read_field(data, "failure", str, optional=True),
             is_tick=read_field(data, "is_tick", bool, optional=True) or False,
             is_guess=read_field(data, "is_guess", bool, optional=True) or False,
+            read=tuple(_require_message(item, "read") for item in read_field(data, "read", list, optional=True) or ()),
+            actor=read_field(data, "actor", str, optional=True) or "",
             milestones=read_strings(data, "milestones"),
             title=read_field(data, "title", str, optional=True) or "",
         )
     except ValueError as error:
         raise ValueError(f"steps[{index}]: {error}") from None
+
+
+def _unhandled_from_data(data: Any) -> UnhandledMessage:
+    if not isinstance(data, dict):
+        raise ValueError('"unhandled" contains a value that is not an object')
+    return UnhandledMessage(
+        _require_message(read_field(data, "message", dict), "unhandled"),
+        read_field(data, "handler", str),
+        read_field(data, "node", str, optional=True),
+        read_field(data, "is_rejected", bool, optional=True) or False,
+    )
 
 
 def _require_message(value: Any, key: str) -> Data:

@@ -117,7 +117,10 @@ def _proof_from_json(data: dict[str, Any]) -> Proof:
 
 def _cti_from_json(data: dict[str, Any]) -> Induction:
     trace = data.pop("trace")
-    steps = tuple(StepData(**step | {"sent": tuple(step["sent"])}) for step in trace.pop("steps"))
-    names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden")}
+    steps = tuple(
+        StepData(**{key: tuple(value) if isinstance(value, list) else value for key, value in step.items()})
+        for step in trace.pop("steps")
+    )
+    names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden", "unhandled")}
     restored = Trace(**trace | names, steps=steps)
     return Induction(**data | {"contradicts": tuple(data["contradicts"])}, trace=restored)

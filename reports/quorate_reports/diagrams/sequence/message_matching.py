@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from quorate.data.trace import Data, StepData, Trace
+from quorate.data.trace import Data, StepData, Trace, UnhandledMessage
 
 DeliveryStatus = Literal["received", "again", "kept", "read", "ignored", "lost", "in flight"]
 
@@ -32,6 +32,8 @@ class MessageEdge:
     start: int | None
     end: int | None
     status: DeliveryStatus
+    unhandled: UnhandledMessage | None = None
+    """The handler's response to an ignored message."""
 
 
 @dataclass
@@ -43,6 +45,7 @@ class _SendRecord:
     sender: str | None
     is_duplicate: bool = False
     is_requeued: bool = False
+    is_read: bool = False
     receivers: list[str | None] = field(default_factory=list)
 
 
@@ -56,8 +59,8 @@ def match_messages(trace: Trace) -> tuple[MessageEdge, ...]:
         previous = step
     failing = failing_step(trace)
     if failing is not None:
-        matcher.add_step(len(trace.steps), failing, previous)
-    return (*matcher.completed, *matcher.in_flight())
+        matcher.add_step(len(trace.steps), failing, previous, fails=True)
+    return (*matcher.completed, *matcher.in_flight(trace.unhandled))
 
 
 def failing_step(trace: Trace) -> StepData | None:
@@ -86,7 +89,7 @@ class _MessageMatcher:
         self.cursors: dict[tuple[str, str | None], int] = {}
         self.completed: list[MessageEdge] = []
 
-    def add_step(self, number: int, step: StepData, previous: StepData) -> None:
+    def add_step(self, number: int, step: StepData, previous: StepData, *, fails: bool = False) -> None:
         """Record the receive and the sends of the step that leads to state `number`."""
         sent = list(step.sent)
         if step.received is not None and step.failure not in ("partition", "heal"):
@@ -98,10 +101,12 @@ class _MessageMatcher:
                     sent.remove(step.received)
                 self._record_duplicate(step.received, persists)
             if step.failure != "duplication" or step.node is not None:
-                self._record_receive(number, step, persists)
+                self._record_receive(number, step, persists, is_ignored=not fails and _is_ignored(previous, step))
+        for message in step.read:
+            self._record_read(number, message)
         for message in sent:
             requeued = message == step.received
-            self._sends_of(message).append(_SendRecord(message, number, step.node, is_requeued=requeued))
+            self._sends_of(message).append(_SendRecord(message, number, _taker(step), is_requeued=requeued))
 
     def _sends_of(self, message: Data) -> list[_SendRecord]:
         return self.sends.setdefault(_message_key(message), [])
@@ -118,27 +123,55 @@ class _MessageMatcher:
         sends.append(_SendRecord(message, None, None))
         return sends[-1]
 
-    def _record_receive(self, number: int, step: StepData, persists: bool) -> None:
-        send = self._find_send(step.received, step.node, persists)
+    def _record_receive(self, number: int, step: StepData, persists: bool, *, is_ignored: bool) -> None:
+        taker = _taker(step)
+        send = self._find_send(step.received, taker, persists)
         status: DeliveryStatus = "received"
         if step.failure == "loss":
             status = "lost"
-        elif send.is_duplicate or step.node in send.receivers:
+        elif is_ignored:
+            status = "ignored"
+        elif send.is_duplicate or taker in send.receivers:
             status = "again"
-        elif send.is_requeued and send.sender == step.node:
+        elif send.is_requeued and send.sender == taker:
             status = "kept"
-        send.receivers.append(step.node)
-        self.completed.append(MessageEdge(step.received, send.start, number, status))
+        send.receivers.append(taker)
+        unhandled = UnhandledMessage(step.received, step.action or "", step.node) if status == "ignored" else None
+        self.completed.append(MessageEdge(step.received, send.start, number, status, unhandled))
+
+    def _record_read(self, number: int, message: Data) -> None:
+        """Record that a step read a message. The message stays available to later receives."""
+        sends = self._sends_of(message)
+        send = next((send for send in sends if not send.receivers), sends[-1] if sends else None)
+        if send is not None:
+            send.is_read = True
+        self.completed.append(MessageEdge(message, None if send is None else send.start, number, "read"))
 
     def _record_duplicate(self, message: Data, persists: bool) -> None:
         send = self._find_send(message, None, persists)
         self._sends_of(message).append(_SendRecord(message, send.start, send.sender, is_duplicate=True))
 
-    def in_flight(self) -> Iterator[MessageEdge]:
-        """Yield an edge for each message that was sent but never received, in send order."""
+    def in_flight(self, unhandled: Sequence[UnhandledMessage]) -> Iterator[MessageEdge]:
+        """Yield an edge for each message that was sent but never received or read, in send order."""
+        responses = {_message_key(entry.message): entry for entry in unhandled}
         unread = [send for log in self.sends.values() for send in log if not send.receivers and send.start is not None]
         for send in sorted(unread, key=lambda send: send.start or 0):
-            yield MessageEdge(send.message, send.start, None, "in flight")
+            if not send.is_read:
+                response = responses.get(_message_key(send.message))
+                yield MessageEdge(send.message, send.start, None, "ignored" if response else "in flight", response)
+
+
+def _taker(step: StepData) -> str | None:
+    return step.node or step.actor or None
+
+
+def _is_ignored(previous: StepData, step: StepData) -> bool:
+    """Return True if a delivery sends nothing and changes at most the variable from which it takes its message."""
+    if step.sent:
+        return False
+    key = _message_key(step.received)
+    changed = [(previous.state.get(name), new) for name, new in step.state.items() if new != previous.state.get(name)]
+    return len(changed) <= 1 and all(_message_key(old).count(key) > _message_key(new).count(key) for old, new in changed)
 
 
 def _message_key(message: Data) -> str:

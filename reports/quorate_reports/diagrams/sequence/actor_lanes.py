@@ -1,0 +1,82 @@
+"""Lane names for the steps that run on no node."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from quorate.data.trace import Data, StepData, Trace
+from quorate_reports.diagrams.sequence.message_matching import is_message
+
+MAX_ACTOR_LANES = 8
+"""With more actors than this, they all share one lane."""
+
+
+def with_actors(trace: Trace) -> Trace:
+    """Return a trace in which the steps that run on no node name their actors, if there are few enough."""
+    actors = [step.actor for step in trace.steps]
+    if not any(actors):
+        actors = _infer_actors(trace)
+    if len(set(actors) - {""}) > MAX_ACTOR_LANES:
+        actors = [""] * len(actors)
+    if actors == [step.actor for step in trace.steps]:
+        return trace
+    return replace(trace, steps=tuple(replace(s, actor=actor) for s, actor in zip(trace.steps, actors, strict=True)))
+
+
+def actor_names(steps: Sequence[StepData]) -> list[str]:
+    """Return the actors of `steps` in natural order, with "ballot 2" before "ballot 10"."""
+    return sorted({step.actor for step in steps if step.actor}, key=lambda name: (len(name), name))
+
+
+def shared_lane_name(trace: Trace, steps: Sequence[StepData], taken: Sequence[str]) -> str:
+    """Return a name that is not `taken` for the lane of `steps`, which have neither a node nor an actor: their only
+    action, or else the model."""
+    actions = {step.action for step in steps}
+    only = actions.pop() if len(actions) == 1 else None
+    return next((name for name in (only, trace.model) if name and name not in taken), "environment")
+
+
+def _infer_actors(trace: Trace) -> list[str]:
+    """Return each step's actor, such as "b=0", for a trace that records none.
+
+    Without the model's types, an actor is a leading argument that several actions share and send in their messages.
+    """
+    nodeless = {n: step for n, step in enumerate(trace.steps) if n and not (step.node or step.failure or step.is_tick)}
+    senders = [(step, name) for step in nodeless.values() for name in list(step.arguments)[:1] if step.sent]
+    senders = [(step, name) for step, name in senders if _fields_equal_to(step.sent, step.arguments[name])]
+    uses = Counter(name for _, name in {(step.action, name): None for step, name in senders})
+    name = max(uses, key=uses.__getitem__, default="")
+    if uses[name] < 2:
+        return [""] * len(trace.steps)
+    own = [step for step, leading in senders if leading == name]
+    values = [step.arguments[name] for step in own]
+    carriers = set.intersection(*(_fields_equal_to(step.sent, step.arguments[name]) for step in own))
+
+    def candidates(number: int, step: StepData) -> Iterator[Data]:
+        if name in step.arguments:
+            yield step.arguments[name]
+        elif is_message(step.received):
+            assert step.received is not None
+            yield from (key for key in _changed_keys(trace.steps[number - 1], step) if key in values)
+            yield from (value for field, value in step.received["value"].items() if field in carriers)
+
+    return [
+        next((f"{name}={value}" for value in candidates(number, step)), "") if number in nodeless else ""
+        for number, step in enumerate(trace.steps)
+    ]
+
+
+def _fields_equal_to(messages: Sequence[Data], value: Data) -> set[str]:
+    """Return the message fields that hold `value`, if it is a number or a name."""
+    fields = [field for message in messages if is_message(message) for field in message["value"].items()]
+    return {name for name, held in fields if type(value) in (int, str) and type(held) is type(value) and held == value}
+
+
+def _changed_keys(before: StepData, after: StepData) -> Iterator[Data]:
+    """Yield the keys of the map entries that a step changes."""
+    for name, new in after.state.items():
+        old = before.state.get(name)
+        if isinstance(new, dict) and isinstance(old, dict):
+            yield from (pair[0] for pair in new.get("#map", ()) if pair not in old.get("#map", ()))
