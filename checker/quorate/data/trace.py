@@ -33,6 +33,8 @@ TEMPORAL_KINDS = (
     "refines",
 )
 """The kinds of properties that depend on whole executions or on future reachability."""
+RECIPIENT_FIELDS = ("dst", "to", "receiver", "recipient", "target")
+"""The message fields that may name the recipient."""
 VIOLATED_HEADING = "Violated"
 """The first word of a heading in `Trace.reasons` that introduces a list of true conditions."""
 

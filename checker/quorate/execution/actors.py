@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from quorate.data.trace import RECIPIENT_FIELDS
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
@@ -20,14 +21,13 @@ class Actors:
     be a message field that at least two of those actions share, so that plain data, as in `write(value)`, is no actor.
     """
 
-    def __init__(self, model: Model, participants: Sequence[NodeType], recipient_fields: Sequence[str]) -> None:
-        self._recipient_fields = recipient_fields
+    def __init__(self, model: Model, participants: Sequence[NodeType]) -> None:
         self._actions = {action.name: action for action in model.actions}
         # Types are identified by name, because two `Int` types with the same bounds are equal.
         self._keys = {name: kind.key_type.name for name, kind in model.variables.items() if isinstance(kind, MapType)}
         nodeless = [action for action in model.actions if not self._names_node(action, participants)]
         leading = [kind for action in nodeless for kind in list(action.arguments.values())[:1]]
-        leading += [kind for action in nodeless for name, kind in _message_fields(action) if name in recipient_fields]
+        leading += [kind for action in nodeless for name, kind in _message_fields(action) if name in RECIPIENT_FIELDS]
         uses = Counter(
             name
             for action in nodeless
@@ -56,7 +56,7 @@ class Actors:
             message = step.arguments[action.arg_names[0]]
             kinds = message._type.fields
             fields = {name: getattr(message, name) for name, kind in kinds.items() if kind.name == self._type}
-        yield from (value for name, value in fields.items() if name in self._recipient_fields)
+        yield from (value for name, value in fields.items() if name in RECIPIENT_FIELDS)
         yield from (step.arguments[name] for name, kind in action.arguments.items() if kind.name == self._type)
         maps = [(before[name], step.state[name]) for name, key in self._keys.items() if key == self._type]
         changed = {key for old, new in maps for key in old._type.key_type.values() if old[key] != new[key]}
@@ -64,8 +64,9 @@ class Actors:
             yield from changed
         yield from fields.values()
 
-    def _names_node(self, action: Action, participants: Sequence[NodeType]) -> bool:
-        recipients = (kind for name, kind in _message_fields(action) if name in self._recipient_fields)
+    @staticmethod
+    def _names_node(action: Action, participants: Sequence[NodeType]) -> bool:
+        recipients = (kind for name, kind in _message_fields(action) if name in RECIPIENT_FIELDS)
         return action.kind == "init" or any(kind in participants for kind in (*action.arguments.values(), *recipients))
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from quorate.data.trace import Fault, StepData, Trace, UnhandledMessage
+from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.explain_property import Reason, with_explanation
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
@@ -25,9 +25,6 @@ from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
 from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, OptionType, Type, loss_actions, node_types
 
-RECIPIENT_FIELDS = ("dst", "to", "receiver", "recipient", "target")
-"""The message fields that may name the recipient."""
-
 
 class Participants:
     """The nodes that take part in a model's executions, and a builder of traces that attribute steps to them.
@@ -40,7 +37,7 @@ class Participants:
     def __init__(self, model: Model) -> None:
         self._model = model
         self._types = _participant_types(model)
-        self._actors = Actors(model, self._types, RECIPIENT_FIELDS)
+        self._actors = Actors(model, self._types)
         self._ticks = [action.name for action in model.actions if is_generated_tick(action)]
         # These steps belong to the node that runs the process.
         processes = [process for process in model._declared.values() if isinstance(process, Process)]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.data.trace import Data, StepData, Trace
@@ -28,6 +28,12 @@ def with_actors(trace: Trace) -> Trace:
 def actor_names(steps: Sequence[StepData]) -> list[str]:
     """Return the actors of `steps` in natural order, with "ballot 2" before "ballot 10"."""
     return sorted({step.actor for step in steps if step.actor}, key=lambda name: (len(name), name))
+
+
+def without_actor(arguments: Mapping[str, Data], actor: str) -> dict[str, Data]:
+    """Return a step's arguments without the leading one if it only repeats the actor."""
+    items = list(arguments.items())
+    return dict(items[1:] if items and actor.endswith((f" {items[0][1]}", f"={items[0][1]}")) else items)
 
 
 def shared_lane_name(trace: Trace, steps: Sequence[StepData], taken: Sequence[str]) -> str:

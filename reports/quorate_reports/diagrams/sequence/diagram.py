@@ -7,8 +7,10 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
-from quorate.data.trace import Data, StepData, Trace
+from quorate.data.trace import RECIPIENT_FIELDS, Data, StepData, Trace
+from quorate_reports.diagrams.sequence.actor_lanes import actor_names, shared_lane_name, with_actors, without_actor
 from quorate_reports.diagrams.sequence.lane_state import LaneState, LaneValue
+from quorate_reports.diagrams.sequence.message_labels import DrawnMessage, label_messages
 from quorate_reports.diagrams.sequence.message_matching import (
     NETWORK_FAULTS,
     DeliveryStatus,
@@ -38,7 +40,6 @@ from quorate_reports.text.wording import (
     trace_headline,
 )
 
-OTHERS_LANE = "others"
 MAX_NODE_LANES = 8
 """With more nodes than this, only the nodes that take part in the trace get a lane."""
 STATE_LINE_CHARS = 60
@@ -53,7 +54,7 @@ HEAL_KEY = ""
 
 @dataclass(frozen=True)
 class Lane:
-    """A lifeline in a sequence diagram: for a node, a shared `variable`, or the steps that belong to no node."""
+    """A lifeline in a sequence diagram: for a node, another actor, a shared `variable`, or the remaining steps."""
 
     name: str
     is_node: bool
@@ -210,7 +211,7 @@ class SequenceDiagram:
 
 def build_diagram(trace: Trace, view: StateView | None = None) -> SequenceDiagram:
     """Build the sequence diagram of a trace, showing only the variables in `view` if it is given."""
-    return _DiagramBuilder(trace, view or StateView.default(trace)).build()
+    return _DiagramBuilder(with_actors(trace), view or StateView.default(trace)).build()
 
 
 class _DiagramBuilder:
@@ -219,6 +220,7 @@ class _DiagramBuilder:
         failing = failing_step(trace)
         self.steps = trace.steps if failing is None else (*trace.steps, failing)
         self.node_lanes = {name: index for index, name in enumerate(self._visible_nodes())}
+        self.actor_lanes = {name: index for index, name in enumerate(actor_names(self.steps), len(self.node_lanes))}
         self.tracked = select_tracked_variables(trace, view)
         self.lane_state = LaneState(trace, view, self.node_lanes)
         self.lanes = self._build_lanes()
@@ -232,7 +234,7 @@ class _DiagramBuilder:
             model_call=format_model_call(trace.model, trace.parameters),
             lanes=tuple(self.lanes),
             rows=tuple(self._build_row(number, step) for number, step in enumerate(self.steps)),
-            arrows=tuple(self._build_arrow(edge) for edge in match_messages(trace)),
+            arrows=tuple(self._build_arrows()),
             outages=tuple(self._find_outages()),
             reasons=tuple(fault or map(printable, trace.reasons)),
             is_witness=trace.kind in WITNESS_KINDS,
@@ -245,14 +247,17 @@ class _DiagramBuilder:
         )
 
     def _build_lanes(self) -> list[Lane]:
-        """Return a lane per node, an "others" lane if a step fits on no other lane, and the shared-variable lanes."""
-        nodes = [Lane(printable(name), True) for name in self.node_lanes]
+        """Return a lane per node and actor, one for the steps that fit on no other lane, and the variable lanes."""
+        lanes = [Lane(printable(name), name in self.node_lanes) for name in (*self.node_lanes, *self.actor_lanes)]
         variables = [Lane(tracked.name, False, tracked) for tracked in self.lane_state.shared]
-        if not nodes:
+        if not lanes:
             return [Lane(printable(self.trace.model), False), *variables]
         nodeless = [number for number, step in enumerate(self.steps) if number and self._is_nodeless(step)]
         unplaced = [n for n in nodeless if _has_messages(self.steps[n]) or not self._written_lanes(n, variables)]
-        return [*nodes, *([Lane(OTHERS_LANE, False)] if unplaced else []), *variables]
+        if steps := [self.steps[number] for number in unplaced if not self.steps[number].is_tick]:
+            name = shared_lane_name(self.trace, steps, [lane.name for lane in (*lanes, *variables)])
+            lanes.append(Lane(printable(name), False))
+        return [*lanes, *variables]
 
     @staticmethod
     def _written_lanes(number: int, lanes: Sequence[Lane]) -> list[int]:
@@ -272,16 +277,18 @@ class _DiagramBuilder:
         return [name for name in self.trace.lanes if name in involved] or list(self.trace.lanes[:1])
 
     def _is_nodeless(self, step: StepData) -> bool:
-        return step.node not in self.trace.lanes and not _is_network_fault(step)
+        return step.node not in self.trace.lanes and not step.actor and not _is_network_fault(step)
 
     def _step_lane(self, number: int) -> int | None:
         """Return the lane index of step `number`, or None for the initial state and for network steps."""
-        step, first_extra = self.steps[number], len(self.node_lanes)
+        step, first_extra = self.steps[number], len(self.node_lanes) + len(self.actor_lanes)
         if step.node in self.node_lanes:
             return self.node_lanes[step.node]
+        if step.actor:
+            return self.actor_lanes[step.actor]
         if number == 0 or _is_network_fault(step) or first_extra == len(self.lanes):
             return None
-        # Use the "others" lane if there is one (never for a clock tick), else the lane of a changed variable.
+        # Use the shared lane if there is one (never for a clock tick), else the lane of a changed variable.
         if self.lanes[first_extra].variable is None and not step.is_tick:
             return first_extra
         return next(iter(self._written_lanes(number, self.lanes)), None)
@@ -302,6 +309,11 @@ class _DiagramBuilder:
         side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
         implied = [step.received, *(self.lanes[index].name for index in (lane, *partners) if index is not None)]
         arguments = {name: value for name, value in step.arguments.items() if value not in implied}
+        if step.actor:
+            arguments = without_actor(arguments, step.actor)
+        others = tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane)
+        # The nodes in a titled step, such as a database statement, are usually keys rather than callees.
+        is_call = len(others) == 1 and step.node in self.node_lanes and not (step.failure or step.title)
         name = printable(step.title or step.action or "?")
         return DiagramRow(
             label=str(number),
@@ -313,7 +325,8 @@ class _DiagramBuilder:
             fails=fails,
             changes=() if fails or self.view.full else self._visible_changes(number),
             state=state,
-            partners=tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane),
+            partners=others,
+            callee=others[0] if is_call else None,
             writes=tuple(self._written_lanes(number, self.lanes)),
             failure=step.failure,
             partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
@@ -346,15 +359,41 @@ class _DiagramBuilder:
             return "plain"
         return "good" if self.trace.kind in WITNESS_KINDS else "bad"
 
-    def _build_arrow(self, edge: MessageEdge) -> MessageArrow:
+    def _build_arrows(self) -> Iterator[MessageArrow]:
+        edges = match_messages(self.trace)
+        ends = [self._arrow_ends(edge) for edge in edges]
+        nodes: dict[int | None, str] = {lane: name for name, lane in self.node_lanes.items()}
+        drawn = [
+            DrawnMessage(edge.message, nodes.get(a), nodes.get(b)) for edge, (a, b) in zip(edges, ends, strict=True)
+        ]
+        unreachable = {outage.lane for outage in self._find_outages() if outage.end is None and outage.kind == "down"}
+        for edge, (source, target), label in zip(edges, ends, label_messages(drawn), strict=True):
+            status, response = edge.status, edge.unhandled
+            # The handlers of a crashed node are disabled, but the node does not reject anything.
+            if response is not None and response.is_rejected and target in unreachable:
+                status, response = "in flight", None
+            yield MessageArrow(
+                status,
+                edge.start,
+                source,
+                edge.end,
+                target,
+                label.tag,
+                label.fields,
+                format_value(edge.message),
+                short_fields=label.short_fields,
+                handler="" if response is None else printable(response.handler),
+                is_rejected=response is not None and response.is_rejected,
+            )
+
+    def _arrow_ends(self, edge: MessageEdge) -> tuple[int | None, int | None]:
+        """Return the lanes of a message's sender and of its receiver or addressee, each None if unknown."""
         fields = edge.message["value"] if is_message(edge.message) else {}
         source = self._step_lane(edge.start) if edge.start is not None else self._node_lane(fields.get("src"))
-        is_received = edge.end is not None and edge.status != "lost"
-        target = self._step_lane(edge.end) if is_received and edge.end else self._node_lane(fields.get("dst"))
-        ends = [self.lanes[lane].name for lane in (source, target) if lane is not None and self.lanes[lane].is_node]
-        tag, text = _message_label(edge.message, ends)
-        full_text = format_value(edge.message)
-        return MessageArrow(edge.status, edge.start, source, edge.end, target, tag, text, full_text, text)
+        if edge.end and edge.status != "lost":
+            return source, self._step_lane(edge.end)
+        addressees = [edge.unhandled and edge.unhandled.node, *map(fields.get, RECIPIENT_FIELDS)]
+        return source, next((lane for lane in map(self._node_lane, addressees) if lane is not None), None)
 
     def _find_outages(self) -> Iterator[Outage]:
         for number, end in self._recovery_steps().items():
@@ -383,21 +422,12 @@ def _is_network_fault(step: StepData) -> bool:
 
 
 def _has_messages(step: StepData) -> bool:
-    return step.received is not None or bool(step.sent)
+    return step.received is not None or bool(step.sent or step.read)
 
 
 def _set_elements(value: Data) -> list[Data]:
     """Return the elements of a serialized set, or [] for any other value."""
     return value["#set"] if isinstance(value, dict) and isinstance(value.get("#set"), list) else []
-
-
-def _message_label(message: Data, endpoints: list[str]) -> tuple[str, str]:
-    """Return a message's type and formatted fields, omitting fields that only name its `endpoints`."""
-    if not is_message(message):
-        return format_value(message), ""
-    fields = {key: value for key, value in message["value"].items() if value not in endpoints}
-    shown = [(key, value) for key, value in fields.items() if value is not None or key not in ("src", "dst")]
-    return printable(message["tag"]), ", ".join(f"{printable(key)}={format_value(value)}" for key, value in shown)
 
 
 def _is_shown_by_arrows(old: Data, new: Data, step: StepData) -> bool:

@@ -57,7 +57,8 @@ def _shown_fields(group: Sequence[DrawnMessage]) -> list[dict[str, str]]:
         {
             name: f"{printable(name)}={format_value(value)}"
             for name, value in message["value"].items()
-            if name not in implied and (name, value) not in (("src", source), ("dst", target), ("src", None), ("dst", None))
+            if name not in implied
+            and (name, value) not in (("src", source), ("dst", target), ("src", None), ("dst", None))
         }
         for message, source, target in group
     ]
@@ -69,9 +70,12 @@ def _distinguishing_fields(messages: Sequence[Mapping[str, str]]) -> list[str]:
     def count_distinct(names: Sequence[str]) -> int:
         return len({tuple(fields.get(name) for name in names) for fields in messages})
 
+    def longest_value(name: str) -> int:
+        return max(len(fields.get(name, "")) - len(name) for fields in messages)
+
     kept = list(dict.fromkeys(name for fields in messages for name in fields))
     total = count_distinct(kept)
-    for name in sorted(reversed(kept), key=lambda name: -max(len(fields.get(name, "")) for fields in messages)):
+    for name in sorted(kept, key=longest_value)[::-1]:
         if count_distinct(rest := [other for other in kept if other != name]) == total:
             kept = rest
     return kept

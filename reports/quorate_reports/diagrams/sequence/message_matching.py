@@ -171,7 +171,9 @@ def _is_ignored(previous: StepData, step: StepData) -> bool:
         return False
     key = _message_key(step.received)
     changed = [(previous.state.get(name), new) for name, new in step.state.items() if new != previous.state.get(name)]
-    return len(changed) <= 1 and all(_message_key(old).count(key) > _message_key(new).count(key) for old, new in changed)
+    return len(changed) <= 1 and all(
+        _message_key(old).count(key) > _message_key(new).count(key) for old, new in changed
+    )
 
 
 def _message_key(message: Data) -> str:
