@@ -67,13 +67,13 @@ def build_trace_views(traces: Sequence[Trace], model: Model | None = None) -> tu
         stem = trace_file_stem(trace)
         counts[stem] = counts.get(stem, 0) + 1
         name = stem if counts[stem] == 1 else f"{stem}-{counts[stem]}"
-        views.append(_build_trace_view(trace, name, explorer))
+        views.append(_build_trace_view(trace, name, explorer, StateView.default(trace)))
     return tuple(views)
 
 
-def trace_to_html(trace: Trace) -> str:
-    """Render a trace as a self-contained HTML page."""
-    [view] = build_trace_views([trace])
+def trace_to_html(trace: Trace, shown: StateView | None = None) -> str:
+    """Render a trace as a self-contained HTML page. `shown` selects the variables of its diagram and its changes."""
+    view = _build_trace_view(trace, trace_file_stem(trace), None, shown or StateView.default(trace))
     return render_page(
         "single_trace.html",
         script="report.js",
@@ -85,15 +85,15 @@ def trace_to_html(trace: Trace) -> str:
     )
 
 
-def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None) -> TraceView:
+def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None, view: StateView) -> TraceView:
     fault = trace.fault
-    diagram = build_diagram(trace)
+    diagram = build_diagram(trace, view)
     return TraceView(
         name=name,
         title=diagram.headline,
         doc=diagram.doc,
         is_good=trace.kind in WITNESS_KINDS,
-        steps=_build_step_views(trace, explorer),
+        steps=_build_step_views(trace, explorer, view),
         loop=trace.loop,
         returns=trace.returns(),
         reasons=diagram.reasons,
@@ -105,9 +105,9 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None) -
     )
 
 
-def _build_step_views(trace: Trace, explorer: ModelExplorer | None) -> tuple[StepView, ...]:
+def _build_step_views(trace: Trace, explorer: ModelExplorer | None, view: StateView) -> tuple[StepView, ...]:
     last = len(trace.steps) - 1
-    views, view = [], StateView.default(trace)
+    views = []
     path = None if explorer is None else explorer.find_path(trace)
     states = explorer.follow_path(path).states if explorer is not None and path is not None else ()
     for index, step in enumerate(trace.steps):

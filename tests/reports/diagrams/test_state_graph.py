@@ -291,8 +291,8 @@ def test_text_output_escapes_control_sequences(odd):
 
 
 GRAPH_KEYS = [
-    "format", "version", "model", "parameters", "group_by", "around", "radius", "inevitable_after", "lassos", "notes", "states", "steps",
-    "nodes", "edges", "reproduce",
+    "format", "version", "model", "parameters", "group_by", "around", "radius", "inevitable_after", "lassos",
+    "notes", "states", "steps", "nodes", "edges", "reproduce",
 ]  # fmt: skip
 NODE_KEYS = ["id", "depth", "flags", "states", "state", "group", "violates", "fault", "step", "others"]
 EDGE_KEYS = ["source", "target", "action", "arguments", "steps", "flags", "violates"]

@@ -20,6 +20,7 @@ class GraphAnnotations:
         self.space = space
         self.lassos: list[str] = []
         self.trace_positions: dict[int, int] = {}
+        self.step_titles: dict[int, str] = {}
         self.violates = {number: list(names) for number, names in space.violates.items()}
         self.state_flags: list[set[str]] = [set() for _ in space.states]
         self.step_flags: list[set[str]] = [{"violating"} if step.violates else set() for step in space.edges]
@@ -58,8 +59,10 @@ class GraphAnnotations:
         for position, number in enumerate(numbers):
             self.state_flags[number].add("trace")
             self.trace_positions.setdefault(number, position)
-        for index in self._step_indices(trace, numbers):
+        for index, step in zip(self._step_indices(trace, numbers), trace.steps[1:], strict=True):
             self.step_flags[index].add("trace")
+            if step.title:
+                self.step_titles[index] = f"{step.node}: {step.title}" if step.node else step.title
         if trace.kind == "deadlock":
             self._mark_violating(numbers[-1], "deadlock")
         if trace.loop is not None or trace.kind == "recoverable":

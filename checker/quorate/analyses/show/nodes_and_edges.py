@@ -40,8 +40,9 @@ def build_ungrouped_graph(annotations: GraphAnnotations) -> NodesAndEdges:
             step_arguments(edge),
             flags=frozenset(flags),
             violates=edge.violates,
+            title=annotations.step_titles.get(index, ""),
         )
-        for edge, flags in zip(space.edges, annotations.step_flags, strict=True)
+        for index, (edge, flags) in enumerate(zip(space.edges, annotations.step_flags, strict=True))
     ]
     error_nodes = _error_nodes(annotations)
     for number, fault in space.faults:

@@ -53,6 +53,8 @@ class StateEdge:
     violates: tuple[str, ...] = ()
     label: str = ""
     """The name to display instead of `action`, for a step of a database transaction."""
+    title: str = ""
+    """The text to draw instead of the action call, for a step of the given trace that has a title."""
 
 
 @dataclass(frozen=True, repr=False)

@@ -10,6 +10,7 @@ from markupsafe import Markup
 
 from quorate.data.errors import join_names
 from quorate.data.reasons.advice import AdviceNote, describe_note
+from quorate.data.reasons.inconclusive import StoppedAtFault, StoppedAtViolation
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
@@ -84,9 +85,15 @@ def check_to_html(
     traces = collect_traces(result)
     views = build_trace_views(traces, model)
     names = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}
+    undecided: dict[str, list[str]] = {}
+    listed = []
+    for item in result.properties:
+        if reason := _early_stop_reason(item, result):
+            undecided.setdefault(reason, []).append(printable(item.name))
+        else:
+            listed.append(item)
     groups = [
-        (group, [_property_row(item, result, names) for item in group.properties])
-        for group in group_properties(result.properties)
+        (group, [_property_row(item, result, names) for item in group.properties]) for group in group_properties(listed)
     ]
     rows = [row for _, group_rows in groups for row in group_rows]
     return render_page(
@@ -104,9 +111,10 @@ def check_to_html(
         warnings=[printable(warning) for warning in result.warnings],
         facts=_statistics_rows(result),
         groups=groups,
+        undecided=undecided,
         # The table adds nothing if the only property is already shown with its trace.
         has_table=len(rows) > 1 or any(not row.trace or row.z3 or row.remarks for row in rows),
-        has_z3=any(item.proof for item in result.properties),
+        has_z3=any(item.proof for item in listed),
         actions=_action_rows(result),
         cuts=[(cut.count, bound_location(cut), printable(cut.condition)) for cut in result.cuts],
         conditions=_condition_rows(result),
@@ -124,6 +132,17 @@ def collect_traces(result: CheckResult) -> list[Trace]:
     """Return the counterexamples, starting with the verdict's, followed by the reachability witnesses."""
     witnesses = [item.witness for item in result.properties if item.witness is not None]
     return [*counterexamples(result), *witnesses]
+
+
+def _early_stop_reason(item: PropertyResult, result: CheckResult) -> str:
+    """Return why the search stopped before it decided a property, or "" if there is more to report on the property."""
+    verdict = item.verdict
+    if not isinstance(verdict, Inconclusive) or item.witness is not None or item.cannot_fail is not None:
+        return ""
+    is_early_stop = verdict == result.verdict or isinstance(verdict.why, StoppedAtViolation | StoppedAtFault)
+    # After a violation the check does not wait for z3, so "unknown" adds nothing.
+    has_proof = item.proof is not None and not (item.proof.status == "unknown" and isinstance(result.verdict, Violated))
+    return printable(verdict.reason) if is_early_stop and not has_proof else ""
 
 
 def _property_row(item: PropertyResult, result: CheckResult, view_names: dict[int, str]) -> PropertyRow:

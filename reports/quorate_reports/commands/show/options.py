@@ -18,7 +18,7 @@ TRACE, GRAPH = "traces", "state graphs"
 """Help headings of the options that apply only to traces, or only to state graphs."""
 Format = TypeVar("Format", bound=str)
 """A `Literal` type of supported output formats."""
-SHOW_FORMATS = ("text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
+SHOW_FORMATS = ("text", "json", "svg", "png", "html", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
 
 
 @dataclass(frozen=True)

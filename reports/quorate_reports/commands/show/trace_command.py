@@ -34,8 +34,8 @@ from quorate_reports.text.values import printable
 from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import failure_label
 
-ExportFormat: TypeAlias = Literal["json", "itf", "apalache", "mermaid", "svg", "png"]
-TraceFormat: TypeAlias = Literal["text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql"]
+ExportFormat: TypeAlias = Literal["json", "itf", "apalache", "mermaid", "svg", "png", "html"]
+TraceFormat: TypeAlias = Literal["text", "json", "svg", "png", "html", "dot", "mermaid", "itf", "apalache", "sql"]
 TRACE_FORMATS: tuple[TraceFormat, ...] = get_args(TraceFormat)
 
 
@@ -203,6 +203,10 @@ def _export_trace(trace: Trace, view: StateView, fmt: ExportFormat, replay: Trac
             from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 
             text = sequence_to_mermaid(build_diagram(trace, view))
+        case "html":
+            from quorate_reports.html.traces import trace_to_html
+
+            text = trace_to_html(trace, view)
         case "svg" | "png":
             from quorate_reports.diagrams.png import svg_to_png
             from quorate_reports.diagrams.sequence.svg import sequence_to_svg

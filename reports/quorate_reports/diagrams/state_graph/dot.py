@@ -68,7 +68,7 @@ def graph_to_dot(graph: StateGraph, *, headline: str = "") -> str:
         *(_node_statement(node, path_width) for node in drawing.nodes),
         *(_side_branch_statement(node) for node in drawing.nodes if node.omitted_steps),
         "",
-        *(_edge_statement(edge) for edge in drawing.edges),
+        *(_edge_statement(edge, is_path=drawing.is_path) for edge in drawing.edges),
         "}",
         "",
     ]
@@ -136,13 +136,16 @@ def _side_branch_statement(node: DrawnNode) -> str:
     return f"  {{ rank=same; {note} [label=<{text}>, {style}]; {node.id} -> {note} [style=dashed] }}"
 
 
-def _edge_statement(edge: DrawnEdge) -> str:
+def _edge_statement(edge: DrawnEdge, *, is_path: bool) -> str:
     # Pad with a no-break space, because browsers strip ordinary leading spaces.
     label = '"' + "".join(f"\N{NO-BREAK SPACE}{_escape_dot(line)} \\l" for line in edge.lines) + '"'
     attrs = ["weight=8"] if edge.style == "trace" else []
     # Reverse back edges, so that Graphviz ranks the nodes by depth despite cycles.
     tail, head = (edge.target, edge.source) if edge.is_back else (edge.source, edge.target)
     attrs += ["dir=back"] if edge.is_back else []
+    if is_path and (edge.is_back or edge.source == edge.target):
+        # Loops go on the left, because the side branches are on the right.
+        attrs += ["tailport=w", "headport=w"]
     if edge.style != "plain":
         border = STYLE_COLORS[edge.style][0]
         attrs += [f'color="{border}"', f'fontcolor="{border}"', "penwidth=2"]

@@ -247,7 +247,7 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
         ordered = sorted(edges, key=lambda edge: not edge.flags)
         labels = [_edge_label(edge) for edge in ordered]
         shown = labels if len(labels) <= MAX_EDGE_LABELS else labels[: MAX_EDGE_LABELS - 1]
-        width = MAX_LINE_CHARS + 8 if _is_path(graph) else MAX_LINE_CHARS
+        width = MAX_PATH_CHARS if _is_path(graph) else MAX_LINE_CHARS
         lines = [line for label in shown for line in wrap_label(label, width)]
         if len(shown) < len(labels):
             lines.append(f"and {len(labels) - len(shown)} more")
@@ -261,6 +261,7 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
 def _edge_label(edge: StateEdge) -> str:
     action = edge.label or edge.action
     name = printable(action) if edge.arguments is None else format_short_call(action, edge.arguments)
+    name = printable(edge.title) or name
     multiplicity = f" ×{edge.steps:,}" if edge.steps > 1 else ""
     return f"{name}{multiplicity}{''.join(f' ✗ {printable(prop)}' for prop in edge.violates)}"
 
@@ -287,8 +288,7 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
     constants = _format_constants(graph.nodes) if graph.around is None else []
     if constants:
         remarks += wrap_label(f"constant in all states: {', '.join(constants)}", 100)
-    if graph.around is None:
-        remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
+    remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
     return (*remarks, *describe_inevitability(graph), *map(printable, graph.notes))
 
 

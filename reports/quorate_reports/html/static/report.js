@@ -4,6 +4,9 @@
 const traces = JSON.parse(document.getElementById("traces").textContent);
 const steppers = [];
 let active = null;
+// A diagram shrinks at most this much to make room for the step beside it, which needs this many pixels.
+const MIN_SCALE_BESIDE_STEP = 0.85;
+const STEP_COLUMN_WIDTH = 440;
 
 class Stepper {
   constructor(section) {
@@ -19,10 +22,17 @@ class Stepper {
     this.rounds = 0;
     this.index = 0;
     for (const part of section.querySelectorAll(".controls, .tools")) part.hidden = false;
-    // on a phone the drawing is below the step
     if (matchMedia("(max-width: 900px)").matches) for (const part of section.querySelectorAll(".next")) part.open = false;
+    this.arrange();
     this.listen();
     this.filter();
+  }
+
+  // Put the step beside the diagram if both fit, else below it.
+  arrange() {
+    const split = this.drawing.parentElement;
+    const width = this.drawing.firstElementChild.shadowRoot?.querySelector("svg").viewBox.baseVal.width ?? 0;
+    split.classList.toggle("two-columns", width * MIN_SCALE_BESIDE_STEP + STEP_COLUMN_WIDTH <= split.clientWidth);
   }
 
   listen() {
@@ -36,6 +46,7 @@ class Stepper {
     section.querySelector("input[type=search]").addEventListener("input", () => this.filter());
     section.querySelector("[data-only-changed]").addEventListener("change", () => this.filter());
     section.querySelector("[data-copy-state]").addEventListener("click", () => this.copy());
+    addEventListener("resize", () => this.arrange());
     this.drawing.addEventListener("click", (event) => this.choose(event.clientY));
   }
 
@@ -83,6 +94,7 @@ class Stepper {
     this.status.textContent = "";
     this.mark();
     if (updatesUrl) {
+      this.reveal();
       active = this;
       const place = new URLSearchParams({ p: this.name, s: this.index });
       history.replaceState(null, "", `#${place}`);
@@ -106,11 +118,16 @@ class Stepper {
     this.band.style.display = row.matches(".bad, .good") ? "none" : "";
     this.band.setAttribute("y", box.y - 6);
     this.band.setAttribute("height", box.height + 12);
-    const shown = this.band.getBoundingClientRect();
-    const around = this.drawing.getBoundingClientRect();
-    if (shown.top < around.top || shown.bottom > around.bottom) {
-      this.drawing.scrollTop += shown.top - around.top - Math.max(0, around.height - shown.height) / 2;
-    }
+  }
+
+  // Scroll the current step's row into view, unless the reader has moved on to the state below the diagram.
+  reveal() {
+    const row = this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
+    if (!row || this.drawing.getBoundingClientRect().bottom < innerHeight / 2) return;
+    const { top, bottom } = row.getBoundingClientRect();
+    const margin = 72; // more than the height of the sticky controls
+    if (top < margin) scrollBy({ top: top - margin, behavior: "instant" });
+    else if (bottom > innerHeight) scrollBy({ top: bottom - innerHeight + margin, behavior: "instant" });
   }
 
   filter() {
@@ -157,7 +174,8 @@ function followUrlFragment() {
   active = stepper;
   stepper.rounds = 0;
   stepper.show(Number.parseInt(place.get("s"), 10) || 0, false);
-  stepper.section.scrollIntoView();
+  stepper.section.scrollIntoView({ behavior: "instant" });
+  stepper.reveal();
 }
 
 function onKey(event) {

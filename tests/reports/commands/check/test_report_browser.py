@@ -193,6 +193,36 @@ def test_long_names_fit_phone_width(visit, tmp_path, violated, trace):
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
+def long_report(folder, violated, trace, lanes):
+    """Return the URL of a report with a long explanation and a 40-step counterexample on `lanes` lanes."""
+    names = tuple(f"n{number}" for number in range(lanes))
+    steps = [StepData("increment", {}, {"x": number}, node=names[number % lanes]) for number in range(1, 41)]
+    start = StepData(None, {}, {"x": 0})
+    long = replace(trace, steps=(start, *steps), lanes=names, reasons=("a long reason " * 9,) * 12, decided_by=())
+    return saved(folder, replace(violated, verdict=Violated(long), properties=()))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lanes", [2, 9])
+def test_diagram_is_not_clipped_on_a_desk_and_starts_on_the_first_phone_screen(visit, tmp_path, violated, trace, lanes):
+    page = visit(long_report(tmp_path, violated, trace, lanes), viewport=DESK)
+    drawing = page.locator(".drawing")
+    assert drawing.evaluate("e => [e.scrollWidth - e.clientWidth, e.scrollHeight - e.clientHeight]") == [0, 0]
+    page.set_viewport_size(PHONE)
+    expect(page.locator(".two-columns")).to_have_count(0)
+    assert drawing.bounding_box()["y"] < PHONE["height"] * 2 / 3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [DESK, PHONE])
+def test_stepping_keeps_the_current_row_and_the_controls_in_view(visit, tmp_path, violated, trace, size):
+    page = visit(long_report(tmp_path, violated, trace, 2), viewport=size)
+    assert page.evaluate("scrollY") == 0
+    page.keyboard.press("ArrowLeft")
+    expect(page.locator('.drawing [data-row="39"]')).to_be_in_viewport()
+    expect(page.get_by_role("slider")).to_be_in_viewport()
+
+
 def luminance(colour):
     return sum(map(int, re.findall(r"\d+", colour)[:3])) / 3
 

@@ -109,6 +109,16 @@ def test_undecided_property_has_explanatory_remark(beside, violated):
     assert page(replace(violated, properties=properties)).count(stopped.reason) == 1
 
 
+def test_properties_undecided_by_an_early_stop_share_one_line(violated):
+    failing, first, second = violated.properties
+    stopped = [replace(item, verdict=Inconclusive(StoppedAtViolation()), proof=None) for item in (first, second)]
+    html = page(replace(violated, properties=(failing, *stopped)))
+    [line] = [line for line in html.splitlines() if "the search stopped at the first violation" in line]
+    assert "2 undecided" in line
+    assert f"<code>{first.name}</code>, <code>{second.name}</code>" in line
+    assert 'class="list properties"' not in html
+
+
 def test_untaken_actions_and_uncovered_conditions_are_marked(holding, stopped):
     assert page(holding).count('class="never"') == sum(not action.generated for action in holding.actions) == 1
     conditions = page(stopped).partition('class="list conditions"')[2].partition("</table>")[0]
