@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import invariant, reachable, step_invariant
+from quorate import invariant, milestone, reachable, step_invariant
 
 
 @invariant
+@milestone("{i} is {m.role[i]} in term {m.term[i]}")
+@milestone("{j} is {m.role[j]} in term {m.term[j]}")
 def election_safety(m: Any) -> bool:
     """No two servers are leader in the same term (figure 3, Election Safety; section 5.2).
 
@@ -45,6 +47,8 @@ def leader_append_only(old: Any, new: Any) -> bool:
 
 
 @invariant
+@milestone("{i} has entry {k + 1} of term {m.log[i][k].term}")
+@milestone("{j} has entry {k + 1} of term {m.log[j][k].term}")
 def log_matching(m: Any) -> bool:
     """Logs that agree on an entry's index and term are identical up to it (figure 3, Log Matching; section 5.3)."""
     return all(
@@ -57,6 +61,8 @@ def log_matching(m: Any) -> bool:
 
 
 @invariant
+@milestone("entry {m.commit_index[j]} committed on {j}")
+@milestone("{i} is {m.role[i]} in term {m.term[i]}")
 def leader_completeness(m: Any) -> bool:
     """A leader has every entry committed in its term or earlier (figure 3, Leader Completeness; section 5.4).
 
@@ -72,6 +78,8 @@ def leader_completeness(m: Any) -> bool:
 
 
 @invariant
+@milestone("entry {m.commit_index[i]} committed on {i}")
+@milestone("entry {m.commit_index[j]} committed on {j}")
 def state_machine_safety(m: Any) -> bool:
     """No two servers commit different entries at the same index (figure 3, State Machine Safety; section 5.4.3)."""
     return all(

@@ -16,6 +16,7 @@ from quorate import (
     Record,
     Set,
     action,
+    milestone,
     receive,
     require,
     violates,
@@ -192,6 +193,7 @@ class FastPaxos(Model):
         """Return whether acceptor a has voted for v in round r."""
         return self.Accepted(acc=a, rnd=r, val=v) in self.network
 
+    @milestone("{v} chosen in round {r}")
     def chosen_in(self, r, v):
         """Return whether a quorum has voted for v in round r (section 2.2.1)."""
         return sum(1 for a in self.Acceptor if self.voted_in(a, r, v)) >= self.quorum_size(r)

@@ -19,6 +19,7 @@ from quorate import (
     Record,
     Set,
     action,
+    milestone,
     receive,
     require,
     violates,
@@ -205,6 +206,7 @@ class MultiPaxos(Model):
         require(self.log[i][m.ins] is None)
         self.log[i][m.ins] = m.cmd
 
+    @milestone("command {c} chosen for instance {n} in ballot {b}")
     def chosen(self, n, c):
         """Return whether a quorum has voted for command c in instance n in a single ballot."""
         return any(

@@ -16,6 +16,7 @@ from quorate import (
     Record,
     Set,
     action,
+    milestone,
     receive,
     require,
     violates,
@@ -124,6 +125,7 @@ class Paxos(Model):
         self.voted[a] = self.Vote(bal=m.bal, val=m.val)
         self.network.send(self.Accepted(acc=a, bal=m.bal, val=m.val))
 
+    @milestone("{v} chosen in ballot {b}")
     def chosen(self, v):
         """Return whether a quorum has voted for v in a single ballot (TLA+ module Voting, ChosenAt)."""
         return any(

@@ -15,6 +15,7 @@ from quorate import (
     Record,
     Set,
     action,
+    milestone,
     receive,
     require,
     violates,
@@ -170,6 +171,7 @@ class PaxosRoles(Model):
 
     # -- predicates for the properties
 
+    @milestone("value {v} chosen in proposal {n}")
     def chosen(self, v):
         """Return whether a majority has accepted a single proposal with value v (section 2.1)."""
         return any(

@@ -6,7 +6,7 @@ An action-by-action translation of the TLA+ modules, so state counts match TLC's
 
 from __future__ import annotations
 
-from quorate import Int, Map, Model, Node, Param, Record, Set, action, refines, require
+from quorate import Int, Map, Model, Node, Param, Record, Set, action, milestone, refines, require
 from quorate_invariants.consensus import agreement, choice_is_final, value_chosen
 from quorate_invariants.voting import choice_repeated, one_value_per_ballot, votes_follow_quorums
 from quorate_models.paxos import Paxos
@@ -96,6 +96,7 @@ class Voting(Model):
         """Return whether a quorum has voted for the value in some ballot (the definition of `chosen`)."""
         return any(self.chosen_in(b, v) for b in self.Ballot)
 
+    @milestone("{v} chosen in ballot {b}")
     def chosen_in(self, b, v):
         """Return whether a quorum has voted for the value in ballot b (ChosenAt)."""
         return sum(1 for a in self.Acceptor if self.Vote(bal=b, val=v) in self.votes[a]) >= self.majority

@@ -10,40 +10,53 @@ from __future__ import annotations
 
 import ast
 import builtins
-import enum
-from collections.abc import Callable, Iterator, KeysView, Mapping, ValuesView
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.data.trace import VIOLATED_HEADING, StatePath, Trace
+from quorate.execution.deciding_cells import counted_bindings, exact_location, find_reads
 from quorate.execution.expression_text import SourcePrinter, loop_variables, parenthesize_operand
+from quorate.execution.expression_values import (
+    NEGATED_OPERATORS,
+    Comprehension,
+    EvalFailure,
+    evaluate,
+    iter_bindings,
+    show_value,
+    try_eval,
+)
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
+from quorate.execution.violation_parts import (
+    Evidence,
+    ViolationPart,
+    condition_part,
+    declared_parts,
+    helper_evidence,
+    membership_parts,
+    with_derived_names,
+)
 from quorate.language.actions import ActionDeclaration
 from quorate.language.enabled import bound_guard
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.state import State
-from quorate.language.types import Compound, Type
 
 MAX_HELPER_DEPTH = 8
+MAX_EXAMINED_BINDINGS = 200
+"""The number of bindings that one explanation examines in quantifiers that have no witness."""
 MAX_INLINE_LENGTH = 60
 """The maximum length in characters of a negated `and` or `or` that is printed on one line."""
 BOOLEAN_REMARKS = ("it is True", "it is False")
 ATOMIC_NODES = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.Constant)
 """Expression types that need no parentheses when they are substituted for a name."""
-NEGATED_OPERATORS: dict[type[ast.cmpop], type[ast.cmpop]] = {
-    ast.Eq: ast.NotEq, ast.NotEq: ast.Eq, ast.Is: ast.IsNot, ast.IsNot: ast.Is, ast.In: ast.NotIn, ast.NotIn: ast.In,
-    ast.Lt: ast.GtE, ast.GtE: ast.Lt, ast.Gt: ast.LtE, ast.LtE: ast.Gt,
-}  # fmt: skip
 NONE_TRUE, ALL_TRUE = "true for no choice", "true for every choice"
 _NAME = ast.Name("x")
 _NOT = ast.UnaryOp(ast.Not(), _NAME)
-
-Comprehension = ast.GeneratorExp | ast.ListComp | ast.SetComp
 
 
 @dataclass(frozen=True)
@@ -52,7 +65,8 @@ class Reason:
 
     `text` is the expression with bound variables replaced by their values, and `remark` describes the values read.
     `bindings` is a quantifier's witness, and `whole` its full text. `parts` explain the operands, which `word` joins;
-    `denied` replaces them under a `not`. `reads` lists the state locations read.
+    `denied` replaces them under a `not`. `reads` lists the state locations read. `evidence` holds the
+    conditions that can be evaluated in other states, to find milestones.
     """
 
     text: str
@@ -63,6 +77,7 @@ class Reason:
     reads: tuple[StatePath, ...] = ()
     whole: str = ""
     denied: tuple[Reason, ...] = ()
+    evidence: Evidence = field(default_factory=Evidence, compare=False, repr=False)
 
     def places(self) -> tuple[StatePath, ...]:
         """Return the state locations that decided the value, without duplicates."""
@@ -79,6 +94,13 @@ class Reason:
         prefix = ", ".join(f"{name} = {value}" for name, value in self.bindings)
         inner = f" {self.word} ".join(part.line() for part in self.parts) if self.parts else self._with_remark()
         return f"{prefix}: {inner}" if prefix else inner
+
+    def is_forbidden_conjunction(self) -> bool:
+        """Return True if the explanation is that several conditions hold together, though they must not."""
+        inner = self
+        while len(inner.parts) == 1:
+            inner = inner.parts[0]
+        return bool(inner.denied) and inner.word == "and"
 
     def lines(self) -> list[str]:
         """Format the explanation with one line per deciding condition, preceded by the bindings."""
@@ -100,6 +122,9 @@ class Reason:
 
     def negated(self) -> Reason:
         """Return the explanation of the negated expression."""
+        return replace(self._negated_text(), evidence=self.evidence)
+
+    def _negated_text(self) -> Reason:
         source = self.whole and f"not {parenthesize_operand(self.whole, _NOT)}"
         if self.bindings:
             return replace(self, parts=tuple(part.negated() for part in self.parts), whole=source)
@@ -126,13 +151,6 @@ def with_explanation(trace: Trace, reason: Reason | None, *notes: str) -> Trace:
     return replace(trace, reasons=(*reason.lines(), *notes), decided_by=reason.places())
 
 
-@dataclass(frozen=True)
-class EvalFailure:
-    """The result of a subexpression that raised an exception, with the error message."""
-
-    message: str
-
-
 def explain_property(prop: Property, *states: Any) -> Reason | None:
     """Explain the value of `prop`, or return None if its source cannot be read or analyzed. `states` is the model's
     view of one state or, for a step invariant, of the old and the new state."""
@@ -142,7 +160,11 @@ def explain_property(prop: Property, *states: Any) -> Reason | None:
         return None
     defaults = function.code.__defaults__ or ()
     names = dict(zip(function.parameters, (*states, *defaults), strict=True))
-    return Explainer().explain_function(function, names, SourcePrinter(function.path, {}))
+    reason = Explainer(is_property=True).explain_function(function, names, SourcePrinter(function.path, {}))
+    if reason is None:
+        return None
+    parts = declared_parts(prop.predicate, reason.evidence) or reason.evidence.parts
+    return replace(reason, evidence=Evidence(parts))
 
 
 def explain_expression(expression: StateExpression, state: State) -> Reason:
@@ -156,10 +178,14 @@ def explain_expression(expression: StateExpression, state: State) -> Reason:
 
 
 class Explainer:
-    """An evaluator that runs expressions in CPython and records which subexpressions decided them."""
+    """An evaluator that runs expressions in CPython and records which subexpressions decided them.
 
-    def __init__(self) -> None:
-        self.depth = 0
+    For a property (`is_property`), it also collects the parts of the violation and uses their declared names.
+    """
+
+    def __init__(self, *, is_property: bool = False) -> None:
+        self.depth, self.is_property = 0, is_property
+        self.binding_budget = MAX_EXAMINED_BINDINGS if is_property else 0
 
     def explain_function(
         self, function: SourceFunction, names: Mapping[str, Any], printer: SourcePrinter
@@ -169,7 +195,7 @@ class Explainer:
         cells = zip(code.__code__.co_freevars, code.__closure__ or (), strict=True)
         env = {**code.__globals__, **{name: cell.cell_contents for name, cell in cells}, **names}
         try:
-            result = trace_return(function.tree.body, env, self.evaluate)
+            result = trace_return(function.tree.body, env, evaluate)
         except Exception:  # noqa: BLE001 - model code may raise anything before it reaches a return
             return None
         if result is None:
@@ -179,60 +205,57 @@ class Explainer:
             source = printer.format(value)
             printer = printer.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
         bound = {name: show_value(result.env[name]) for name in result.loop_variables}
-        reason = self.explain(result.node, result.env, printer.with_names(bound))
+        printer = printer.with_locations(
+            {name: exact_location(value, env, printer) for name, value in result.definitions}
+        )
+        # A local that was computed by several statements has no known value in other states.
+        computed = {name: None for name in function.local_names if name not in bound}
+        scope = with_derived_names(result.env, {**computed, **dict(result.definitions)}, env)
+        reason = self.explain(result.node, scope, printer.with_names(bound))
+        reason = replace(reason, evidence=Evidence(reason.evidence.parts, {**scope, **reason.evidence.witness}))
         reason = reason.negated() if result.is_negated else reason
         if not bound:
             return reason
-        return Reason(reason.text, bindings=tuple(bound.items()), parts=(reason,), whole=reason.whole or reason.text)
-
-    def try_eval(self, node: ast.expr, env: dict[str, Any]) -> Any:
-        """Return the value of an expression, or an `EvalFailure` if it raises."""
-        try:
-            return self.evaluate(node, env)
-        except Exception as error:  # noqa: BLE001 - model code may raise anything
-            return EvalFailure(fault_from_exception(error, "", {}).message)
-
-    @staticmethod
-    def evaluate(node: ast.expr, env: dict[str, Any]) -> Any:
-        expression = ast.fix_missing_locations(ast.Expression(node))
-        return eval(compile(expression, "<property>", "eval"), env)  # trusted: the model's own source
+        whole = reason.whole or reason.text
+        return Reason(
+            reason.text, bindings=tuple(bound.items()), parts=(reason,), whole=whole, evidence=reason.evidence
+        )
 
     def short_circuits(self, node: ast.expr, env: dict[str, Any], stop_value: bool) -> bool:
         """Return True if an operand stops its `and`, `or`, `all` or `any`: it equals `stop_value` or raises."""
-        result = self.try_eval(node, env)
+        result = try_eval(node, env)
         return isinstance(result, EvalFailure) or bool(result) == stop_value
 
     def explain(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain the value of an expression, and record the state locations that it reads."""
         result = self._explain_by_node_type(node, env, printer)
-        return result if result.places() else replace(result, reads=tuple(self.find_reads(node, env, printer)))
+        if self.is_property and not result.evidence.parts:
+            part = condition_part(node, env, printer, self._counted_parts(node, env, printer))
+            result = replace(result, evidence=Evidence((part,)))
+        return result if result.places() else replace(result, reads=tuple(find_reads(node, env, printer)))
 
-    def find_reads(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
-        """Yield the state locations that an expression reads, each with as many keys as can be evaluated."""
-        parts = list(ast.iter_child_nodes(node))
-        if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
-            # A method call reads its receiver.
-            parts = [node.func.value, *node.args, *node.keywords]
-        elif location := self.state_location(node, env, printer):
-            yield location
-            parts = [child.slice for child in ast.walk(node) if isinstance(child, ast.Subscript)]
-        for part in parts:
-            yield from self.find_reads(part, env, printer)
+    def _counted_parts(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> tuple[ViolationPart, ...]:
+        """Return the condition of each counted binding, if a comparison is decided by how high a count is."""
+        counted = counted_bindings(node, env)
+        if counted is None or len(counted[1]) > self.binding_budget:
+            return ()
+        comprehension, bindings = counted
+        self.binding_budget -= len(bindings)
+        tests = [comprehension.elt, *(test for generator in comprehension.generators for test in generator.ifs)]
+        return tuple(
+            part
+            for binding in bindings
+            for test in tests
+            if try_eval(test, {**env, **binding}) is True
+            for part in self._explain_with(binding, test, env, printer).evidence.parts
+        )
 
-    def state_location(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
-        """Return the state location that an expression denotes, or an empty tuple if it denotes none."""
-        match node:
-            case ast.Name(id=name):
-                return printer.locations.get(name, ())
-            case ast.Attribute(value=ast.Name(id=name), attr=attribute) if isinstance(env.get(name), Model):
-                return (attribute,) if attribute in env[name].variables else ()
-            case ast.Attribute(value=inner, attr=attribute):
-                base = self.state_location(inner, env, printer)
-                return (*base, attribute) if base else ()
-            case ast.Subscript(value=inner, slice=index):
-                base, key = self.state_location(inner, env, printer), self.try_eval(index, env)
-                return (*base, show_value(key)) if base and not isinstance(key, EvalFailure) else base
-        return ()
+    def _explain_with(
+        self, binding: dict[str, Any], node: ast.expr, env: dict[str, Any], printer: SourcePrinter
+    ) -> Reason:
+        """Explain an expression inside a comprehension, for one binding of its loop variables."""
+        shown = {name: show_value(value) for name, value in binding.items()}
+        return self.explain(node, {**env, **binding}, printer.with_names(shown))
 
     def _explain_by_node_type(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         match node:
@@ -243,7 +266,7 @@ class Explainer:
             case ast.UnaryOp(ast.Not(), operand):
                 return self.explain(operand, env, printer).negated()
             case ast.IfExp(test, body, orelse):
-                condition = self.try_eval(test, env)
+                condition = try_eval(test, env)
                 branch = test if isinstance(condition, EvalFailure) else body if condition else orelse
                 return self.explain(branch, env, printer)
             case ast.Compare():
@@ -255,7 +278,7 @@ class Explainer:
                 reason = self.explain_call(node, env, printer)
                 if reason is not None:
                     return reason
-        return Reason(printer.format(node), _describe_result(self.try_eval(node, env)))
+        return Reason(printer.format(node), _describe_result(try_eval(node, env)))
 
     def explain_bool_op(self, node: ast.BoolOp, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain `and` or `or` by the operand that short-circuits it, or by all operands if none does."""
@@ -264,14 +287,15 @@ class Explainer:
             if self.short_circuits(operand, env, decisive):
                 return self.explain(operand, env, printer)
         parts = tuple(self.explain(operand, env, printer) for operand in node.values)
-        return Reason(printer.format(node), word="or" if decisive else "and", parts=parts)
+        evidence = Evidence.combine(part.evidence for part in parts)
+        return Reason(printer.format(node), word="or" if decisive else "and", parts=parts, evidence=evidence)
 
     def explain_negated_comparison(
         self, node: ast.Compare, operator: type[ast.cmpop], env: dict[str, Any], printer: SourcePrinter
     ) -> Reason:
         """Explain `not a < b` as the opposite comparison, `a >= b`."""
         opposite = ast.copy_location(ast.Compare(node.left, [operator()], node.comparators), node)
-        if self.try_eval(opposite, env) is self.try_eval(node, env):
+        if try_eval(opposite, env) is try_eval(node, env):
             # Sets are only partially ordered: `not a <= b` does not imply `a > b`.
             return self.explain(node, env, printer).negated()
         sides = [parenthesize_operand(printer.format(side), node) for side in (node.left, *node.comparators)]
@@ -285,44 +309,51 @@ class Explainer:
         # A database query is rewritten to a quantifier whose nodes all have the query's source span.
         is_query = printer.format(node.elt) == source
         call = source if is_query else call
+        bindings = []
         try:
-            for binding in self.iter_bindings(node.generators, env):
-                inner = {**env, **binding}
-                if self.short_circuits(node.elt, inner, name == "any"):
-                    shown = {key: show_value(value) for key, value in binding.items()}
-                    part = self.explain(node.elt, inner, printer.with_names(shown))
-                    return Reason(source, bindings=tuple(shown.items()), parts=(part,), whole=call)
+            for binding in iter_bindings(node.generators, env):
+                if self.short_circuits(node.elt, {**env, **binding}, name == "any"):
+                    return replace(self._explain_witness(node, binding, env, printer), text=source, whole=call)
+                bindings.append(binding)
         except Exception as error:  # noqa: BLE001 - model code may raise anything
             return Reason(call, _describe_result(EvalFailure(fault_from_exception(error, "", {}).message)))
         if is_query:
             return Reason(source, _describe_result(name == "all"))
+        reads: list[StatePath] = []
+        if len(bindings) <= self.binding_budget and not any(generator.ifs for generator in node.generators):
+            self.binding_budget -= len(bindings)
+            reads += (
+                path for binding in bindings for path in self._explain_with(binding, node.elt, env, printer).places()
+            )
+            reads += (path for generator in node.generators for path in find_reads(generator.iter, env, printer))
         remark, printer = NONE_TRUE if name == "any" else ALL_TRUE, printer.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
         filters = [
             parenthesize_operand(printer.format(test), _NOT) for generator in node.generators for test in generator.ifs
         ]
         where = f" where {' and '.join(filters)}" if filters else ""
-        return Reason(printer.format(node.elt), f"{remark} of {names}{where}", whole=call)
+        return Reason(printer.format(node.elt), f"{remark} of {names}{where}", reads=tuple(reads), whole=call)
 
-    def iter_bindings(self, generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:
-        """Yield the loop variable bindings of a comprehension that pass its `if` filters. Exceptions propagate."""
-        if not generators:
-            yield {}
-            return
-        first, *rest = generators
-        for value in self.evaluate(first.iter, env):
-            binding = _bind_target(first.target, value)
-            inner = {**env, **binding}
-            if all(self.evaluate(condition, inner) for condition in first.ifs):
-                for remaining in self.iter_bindings(rest, inner):
-                    yield {**binding, **remaining}
+    def _explain_witness(
+        self, node: Comprehension, binding: dict[str, Any], env: dict[str, Any], printer: SourcePrinter
+    ) -> Reason:
+        """Explain a quantifier by the binding that decides it. Its filters are parts of the violation too."""
+        shown = {name: show_value(value) for name, value in binding.items()}
+        body = self._explain_with(binding, node.elt, env, printer)
+        reason = Reason("", bindings=tuple(shown.items()), parts=(body,))
+        if not self.is_property:
+            return reason
+        members = membership_parts(node, {**env, **binding}, printer.with_names(shown))
+        tests = (test for generator in node.generators for test in generator.ifs)
+        filters = (self._explain_with(binding, test, env, printer).evidence for test in tests)
+        return replace(reason, evidence=Evidence.combine((Evidence(members, binding), *filters, body.evidence)))
 
     def describe_operands(self, node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> str:
         """Describe the operand values of a comparison, omitting those that its source already shows."""
         sides = [node.left, *node.comparators]
-        results = [self.try_eval(side, env) for side in sides]
+        results = [try_eval(side, env) for side in sides]
         sources = [printer.format(side) for side in sides]
-        result = self.try_eval(node, env)
+        result = try_eval(node, env)
         if isinstance(result, EvalFailure):
             failing = next((s for s, side in zip(sources, results, strict=True) if isinstance(side, EvalFailure)), "it")
             return f"{failing} fails: {result.message}"
@@ -345,11 +376,11 @@ class Explainer:
 
     def explain_call(self, node: ast.Call, env: dict[str, Any], printer: SourcePrinter) -> Reason | None:
         """Explain a call to a helper method or function from its body, or return None if that is not possible."""
-        callee = self.try_eval(node.func, env)
+        callee = try_eval(node.func, env)
         if getattr(callee, "__func__", None) is Model._enabled:
-            callee = bound_guard(callee.__self__, self.try_eval(node.args[0], env))
+            callee = bound_guard(callee.__self__, try_eval(node.args[0], env))
             node = ast.copy_location(ast.Call(node.func, node.args[1:], node.keywords), node)
-        failing = next((arg for arg in node.args if isinstance(self.try_eval(arg, env), EvalFailure)), None)
+        failing = next((arg for arg in node.args if isinstance(try_eval(arg, env), EvalFailure)), None)
         if failing is not None:
             return self.explain(failing, env, printer)
         if getattr(builtins, getattr(callee, "__name__", ""), None) is callee or self.depth >= MAX_HELPER_DEPTH:
@@ -368,14 +399,29 @@ class Explainer:
             names[owner] = receiver
             arguments[owner] = printer.format(node.func.value) if isinstance(node.func, ast.Attribute) else owner
         for parameter, argument in zip(parameters, node.args, strict=False):
-            names[parameter] = self.try_eval(argument, env)
+            names[parameter] = try_eval(argument, env)
             arguments[parameter] = printer.format(argument)
-            locations[parameter] = self.state_location(argument, env, printer)
+            locations[parameter] = exact_location(argument, env, printer)
+        passed = dict(zip(parameters, node.args, strict=False))
         self.depth += 1
         try:
-            return self.explain_function(function, names, SourcePrinter(function.path, arguments, locations))
+            scope = with_derived_names(names, passed, env)
+            reason = self.explain_function(function, scope, SourcePrinter(function.path, arguments, locations))
         finally:
             self.depth -= 1
+        if not self.is_property:
+            return reason
+        reason = reason or Reason(
+            printer.format(node), _describe_result(try_eval(node, env)), evidence=Evidence((), scope)
+        )
+        shown = {name: show_value(names[name]) for name in passed if not isinstance(names[name], Model)}
+        call = condition_part(node, env, printer)
+        if try_eval(node, env) is not True:
+            return replace(reason, evidence=Evidence(reason.evidence.parts))
+        evidence = helper_evidence(unwrapped, call, shown, dict(reason.bindings), reason.evidence)
+        if declared_parts(unwrapped, reason.evidence):
+            return Reason(" and ".join(part.text for part in evidence.parts), reads=reason.places(), evidence=evidence)
+        return replace(reason, evidence=evidence)
 
 
 def _unwrap_helper(callee: Any) -> tuple[Callable[..., Any] | None, Any]:
@@ -389,30 +435,5 @@ def _unwrap_helper(callee: Any) -> tuple[Callable[..., Any] | None, Any]:
     return (function, receiver) if hasattr(function, "__code__") else (None, None)
 
 
-def _bind_target(target: ast.expr, value: Any) -> dict[str, Any]:
-    if isinstance(target, ast.Name):
-        return {target.id: value}
-    assert isinstance(target, ast.Tuple)
-    binding: dict[str, Any] = {}
-    for part, item in zip(target.elts, value, strict=True):
-        binding |= _bind_target(part, item)
-    return binding
-
-
 def _describe_result(value: Any) -> str:
     return f"it fails: {value.message}" if isinstance(value, EvalFailure) else f"it is {show_value(value)}"
-
-
-def show_value(value: Any) -> str:
-    """Format a value the way reports print it."""
-    if isinstance(value, enum.Enum):
-        return value.name
-    if isinstance(value, Compound):
-        return repr(value)
-    if isinstance(value, Type):
-        return value.describe()
-    if isinstance(value, set | frozenset):
-        return "{" + ", ".join(sorted(map(show_value, value))) + "}"
-    if isinstance(value, list | tuple | KeysView | ValuesView):
-        return "[" + ", ".join(map(show_value, value)) + "]"
-    return repr(value)

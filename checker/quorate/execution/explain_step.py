@@ -12,8 +12,9 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, Span
 from quorate.data.trace import Fault
-from quorate.execution.explain_property import EvalFailure, Explainer, Reason, show_value
+from quorate.execution.explain_property import Explainer, Reason
 from quorate.execution.expression_text import SourcePrinter
+from quorate.execution.expression_values import EvalFailure, show_value, try_eval
 from quorate.execution.missing_guard_hints import with_hint
 from quorate.execution.partial_state_match import mismatched_names
 from quorate.execution.step_patterns import parse_step_patterns, resolve_step
@@ -233,7 +234,7 @@ def _error_values(error: BaseException) -> tuple[tuple[str, str], ...]:
         values: dict[str, str] = {}
         for node in _expressions_read(statement):
             # Reparse the node, because an assignment target has a Store context and cannot be evaluated.
-            value = Explainer().try_eval(ast.parse(ast.unparse(node), mode="eval").body, env)
+            value = try_eval(ast.parse(ast.unparse(node), mode="eval").body, env)
             if not callable(value) and not isinstance(value, Model | types.ModuleType | EvalFailure):
                 values.setdefault(printer.format(node), show_value(value))
         return tuple(values.items())

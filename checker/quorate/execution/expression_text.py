@@ -30,6 +30,9 @@ class SourcePrinter:
         locations = {name: location for name, location in self.locations.items() if name not in names}
         return SourcePrinter(self.path, {**self.names, **names}, locations)
 
+    def with_locations(self, locations: Mapping[str, StatePath]) -> SourcePrinter:
+        return SourcePrinter(self.path, self.names, {**self.locations, **locations})
+
     def without(self, names: set[str]) -> SourcePrinter:
         """Return a copy of the printer that no longer substitutes the given names, because they were rebound."""
         texts = {name: text for name, text in self.names.items() if name not in names}

@@ -7,6 +7,7 @@ repeat forever. If `loop` is the last index, the execution stutters there.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
@@ -28,7 +29,7 @@ class LassoVerdict:
 
     def __init__(self, prop: Property, model: Model, states: Sequence[State], loop: int | None = None) -> None:
         loop = len(states) - 1 if loop is None else loop
-        self.formula = prop.of_runs
+        self.formula, self.loop = prop.of_runs, loop
         self.views = [model.at(state) for state in (*states[:loop], *loop_states(states, loop))]
         values = {atom: [bool(atom(view)) for view in self.views] for atom in prop.conditions}
         self.valuation = LassoEvaluator(values, len(self.views), loop)
@@ -50,7 +51,11 @@ class LassoVerdict:
         if self.valuation.atom_values[condition][position]:
             # The condition is under a `not_`, so the violation is that it holds.
             return Reason(f"not_({condition.__name__})", reads=reason.places())
-        return reason
+        if any(self.valuation.atom_values[condition][self.loop :]):
+            return reason
+        # Different cells may keep the condition false in different states of the loop.
+        others = (explain_property(Property("invariant", condition), view) for view in self.views[self.loop :])
+        return replace(reason, reads=(*reason.reads, *(path for other in others if other for path in other.places())))
 
 
 def _may_change_state(step: Transition, state: State) -> bool:

@@ -14,6 +14,7 @@ from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, Unhandl
 from quorate.execution.actors import Actors
 from quorate.execution.explain_property import Reason, with_explanation
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
+from quorate.execution.milestones import with_milestones
 from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
@@ -89,7 +90,10 @@ class Participants:
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
-        return with_property_info(with_explanation(trace, reason), self._model)
+        trace = with_milestones(
+            with_explanation(trace, reason), reason, lambda number: self._model.at(run.states[number])
+        )
+        return with_property_info(trace, self._model)
 
     def _step_from(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
         """Convert a step, adding the facts that depend on the preceding state: the messages read and the actor."""

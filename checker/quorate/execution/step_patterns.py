@@ -6,7 +6,7 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.trace import Data
-from quorate.execution.explain_property import show_value
+from quorate.execution.expression_values import show_value
 from quorate.language.actions import Action
 from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model

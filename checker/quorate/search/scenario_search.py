@@ -21,6 +21,7 @@ from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
 from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.milestones import with_milestones
 from quorate.execution.property_read_set import with_property_info
 from quorate.execution.step_patterns import parse_step_patterns
 from quorate.language.model import Model
@@ -180,7 +181,7 @@ class ScenarioRestriction:
             deciding = [views[last]]
         reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
         short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1], decided_by=())
-        short = with_property_info(with_explanation(short, reason), model)
+        short = with_property_info(with_milestones(with_explanation(short, reason), reason, views.__getitem__), model)
         if last + 1 == len(full):
             return short
         return replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))

@@ -94,6 +94,7 @@ def _encode_step(step: StepData) -> dict[str, Any]:
         "failure": step.failure,
         "is_tick": step.is_tick or None,
         "is_guess": step.is_guess or None,
+        "milestones": list(step.milestones) or None,
     }
     return {
         "action": step.action,

@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate.data.trace import Data, StepData, Trace
 from quorate_reports.formats.itf import ACTION_VAR, PICKS_VAR, UNIT
-from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field
+from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field, read_strings
 
 # The encodings that other tools use for the payload of a variant that has none.
 UNIT_FORMS = (UNIT, "U_OF_UNIT", {"tag": "UNIT"}, {"tag": "UNIT", "value": UNIT})
@@ -102,6 +102,7 @@ class _ItfReader:
                 failure=read_field(meta, "failure", str, optional=True),
                 is_tick=read_field(meta, "is_tick", bool, optional=True) or False,
                 is_guess=read_field(meta, "is_guess", bool, optional=True) or False,
+                milestones=read_strings(meta, "milestones"),
             )
         action = read_field(state, ACTION_VAR, str, optional=True)
         picks = read_field(state, PICKS_VAR, dict, optional=True) or {}

@@ -17,6 +17,7 @@ from quorate_reports.text.wording import pluralize
 
 NO_CHANGE = ("nothing changes", DIM)
 NO_VISIBLE_CHANGE = ("only hidden variables change", DIM)
+MILESTONE_MARK = "◆"
 NUMBER_WIDTH = 6
 MAX_CALL_WIDTH = 24
 NARROW_CALL_WIDTH = 12
@@ -33,6 +34,7 @@ class TraceLine:
     label: str
     call: str
     values: tuple[Segment, ...]
+    milestones: tuple[str, ...] = ()
 
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
@@ -106,7 +108,7 @@ def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
         label = f"{number}?" if step.is_guess else str(number)
         # A step with a custom title describes its own effect and needs no placeholder.
         placeholder = NO_CHANGE if step.state == trace.steps[number - 1].state else NO_VISIBLE_CHANGE
-        yield TraceLine(label, format_step(step), values or (() if step.title else (placeholder,)))
+        yield TraceLine(label, format_step(step), values or (() if step.title else (placeholder,)), step.milestones)
     failing = trace.failing()
     if trace.fault is not None and failing is not None and trace.property is None:
         call = format_step(failing)
@@ -150,6 +152,12 @@ def _dim_if_unread(trace: Trace, variable: str, text: str) -> Segment:
 
 
 def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
+    _write_call_and_values(page, row, call_width)
+    for milestone in row.milestones:
+        page.line((f"{MILESTONE_MARK} {printable(milestone)}", BOLD), indent=NUMBER_WIDTH, hang=2)
+
+
+def _write_call_and_values(page: TextPage, row: TraceLine, call_width: int) -> None:
     guess_mark = "?" if row.label.endswith("?") else " "
     label: Segment = (f"{row.label.removesuffix('?'):>4}{guess_mark} ", DIM)
     if not row.values:

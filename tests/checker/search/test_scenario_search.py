@@ -28,7 +28,7 @@ from quorate import (
     within,
 )
 from quorate.data.errors import Exit, ParameterError
-from quorate.execution.explain_property import show_value
+from quorate.execution.expression_values import show_value
 
 
 class Colour(Enum):

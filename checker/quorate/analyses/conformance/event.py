@@ -20,8 +20,8 @@ from quorate.data.reasons.conformance import (
     StepFails,
 )
 from quorate.data.trace import Data
-from quorate.execution.explain_property import show_value
 from quorate.execution.explain_step import Attempt, attempt_step
+from quorate.execution.expression_values import show_value
 from quorate.execution.ignore_guards import force_step
 from quorate.execution.partial_state_match import mismatched_names, mismatched_parts, observation_key, partially_matches
 from quorate.execution.state_estimation import MAX_POSSIBLE_STATES

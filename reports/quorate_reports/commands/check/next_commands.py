@@ -12,7 +12,7 @@ from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
-from quorate.execution.explain_property import show_value
+from quorate.execution.expression_values import show_value
 from quorate.execution.missing_guard_hints import is_full_network
 from quorate.host import shell
 from quorate.host.input import STDIN_PATH

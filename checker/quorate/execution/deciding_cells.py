@@ -1,0 +1,174 @@
+"""The state cells that decide an expression's value, down to map entries, sequence elements and record fields."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+from itertools import islice
+from typing import Any
+
+from quorate.data.trace import StatePath
+from quorate.execution.expression_text import SourcePrinter, loop_variables
+from quorate.execution.expression_values import Comprehension, EvalFailure, iter_bindings, show_value, try_eval
+from quorate.language.model import Model
+from quorate.language.state import value_to_data
+
+MAX_COUNTED_BINDINGS = 64
+
+
+def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
+    """Yield the state locations that decide an expression, each with as many keys as can be evaluated."""
+    parts = list(ast.iter_child_nodes(node))
+    if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
+        # A method call reads its receiver.
+        parts = [node.func.value, *node.args, *node.keywords]
+    elif isinstance(node, ast.Compare) and (cells := _differing_cells(node, env, printer)):
+        yield from cells
+        sides = (node.left, *node.comparators)
+        parts = [part for side in sides for part in (_indices(side) if state_location(side, env, printer) else [side])]
+    elif isinstance(node, ast.Compare) and (counted := counted_bindings(node, env)):
+        comprehension, bindings = counted
+        for binding in bindings:
+            for part in (comprehension.elt, *comprehension.generators):
+                yield from find_reads(part, {**env, **binding}, printer.without(set(binding)))
+        parts = [side for side in (node.left, *node.comparators) if _counted_comprehension(side) is not comprehension]
+    elif isinstance(node, Comprehension):
+        names = loop_variables(node.generators)
+        env, printer = {name: value for name, value in env.items() if name not in names}, printer.without(names)
+    elif location := state_location(node, env, printer):
+        indices = _slice_indices(node, env)
+        yield from [(*location, str(index)) for index in indices] if indices else [location]
+        parts = list(_indices(node))
+    for part in parts:
+        yield from find_reads(part, env, printer)
+
+
+def state_location(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
+    """Return the state location that an expression denotes, or an empty tuple if it denotes none.
+
+    A slice, or an entry whose key cannot be evaluated, denotes its whole container.
+    """
+    return _locate(node, env, printer)[0]
+
+
+def exact_location(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
+    """Return the state location that an expression denotes as a whole, or an empty tuple, as for a slice."""
+    location, is_exact = _locate(node, env, printer)
+    return location if is_exact else ()
+
+
+def _locate(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> tuple[StatePath, bool]:
+    """Return an expression's state location, and whether the expression is exactly that location or only part of it."""
+    match node:
+        case ast.Name(id=name):
+            return printer.locations.get(name, ()), True
+        case ast.Attribute(value=ast.Name(id=name), attr=attribute) if isinstance(env.get(name), Model):
+            return ((attribute,) if attribute in env[name].variables else ()), True
+        case ast.Attribute(value=inner, attr=attribute):
+            base, is_exact = _locate(inner, env, printer)
+            return ((*base, attribute), True) if base and is_exact else (base, False)
+        case ast.Subscript(value=inner, slice=index):
+            base, is_exact = _locate(inner, env, printer)
+            if not base or not is_exact or isinstance(key := try_eval(index, env), EvalFailure | slice):
+                return base, False
+            if isinstance(key, int) and key < 0 and (elements := _elements(try_eval(inner, env))):
+                key += len(elements)
+            return (*base, show_value(key)), True
+    return (), False
+
+
+def _indices(node: ast.AST) -> Iterator[ast.expr]:
+    """Yield the index expressions of a chain of subscripts and attributes."""
+    if isinstance(node, ast.Subscript | ast.Attribute):
+        yield from _indices(node.value)
+    if isinstance(node, ast.Subscript):
+        yield node.slice
+
+
+def _as_data(value: Any) -> Any:
+    try:
+        return None if isinstance(value, EvalFailure) else value_to_data(value)
+    except (TypeError, AttributeError):
+        return None
+
+
+def _elements(value: Any) -> list[Any] | None:
+    """Return the elements of a sequence in data form, or None for any other value."""
+    data = [_as_data(item) for item in value] if isinstance(value, list | tuple) else _as_data(value)
+    return data if isinstance(data, list) else None
+
+
+def _slice_indices(node: ast.AST, env: dict[str, Any]) -> Sequence[int] | None:
+    """Return the indices that a slice selects in its sequence, or None if `node` is not a slice."""
+    if not isinstance(node, ast.Subscript) or not isinstance(node.slice, ast.Slice):
+        return None
+    elements, selection = _elements(try_eval(node.value, env)), try_eval(node.slice, env)
+    return range(len(elements))[selection] if elements is not None and isinstance(selection, slice) else None
+
+
+def _differing_cells(node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> list[StatePath]:
+    """Return the cells in which the sides of `==` or `!=` differ: the first such index of two sequences, or the keys
+    of two maps or records. An index may be one past the end of the shorter sequence."""
+    if len(node.ops) != 1 or not isinstance(node.ops[0], ast.Eq | ast.NotEq):
+        return []
+    sides = node.left, node.comparators[0]
+    values = [try_eval(side, env) for side in sides]
+    left, right = map(_elements, values)
+    cells: list[StatePath] = []
+    if left is None or right is None:
+        keys = _differing_keys(*map(_as_data, values))
+        for location, is_exact in (_locate(side, env, printer) for side in sides):
+            cells += [(*location, key) if is_exact else location for key in keys if location]
+    elif left != right:
+        common = min(len(left), len(right))
+        position = next((index for index in range(common) if left[index] != right[index]), common)
+        for side in sides:
+            (location, is_exact), indices = _locate(side, env, printer), _slice_indices(side, env)
+            if location and isinstance(indices, range):
+                cells.append((*location, str(indices.start + position * indices.step)))
+            elif location:
+                cells.append((*location, str(position)) if is_exact else location)
+    return cells
+
+
+def _differing_keys(left: Any, right: Any) -> list[str]:
+    """Return the keys or field names at which two maps or two records in data form differ."""
+    entries = []
+    for data in (left, right):
+        match data:
+            case {"#map": pairs} if all(isinstance(key, str | int) for key, _ in pairs):
+                entries.append({str(key): value for key, value in pairs})
+            case dict() if not any(name.startswith("#") or name == "tag" for name in data):
+                entries.append(data)
+            case _:
+                return []
+    first, second = entries
+    return [key for key in first | second if key not in first or key not in second or first[key] != second[key]]
+
+
+def counted_bindings(node: ast.expr, env: dict[str, Any]) -> tuple[Comprehension, list[dict[str, Any]]] | None:
+    """Return the comprehension that a comparison counts and the bindings that add to the count, if the comparison
+    would have the other value with a count of zero. Otherwise return None."""
+    if not isinstance(node, ast.Compare) or len(node.ops) != 1:
+        return None
+    sides = [node.left, *node.comparators]
+    for position, side in enumerate(sides):
+        comprehension = _counted_comprehension(side)
+        if comprehension is None:
+            continue
+        left, right = (ast.Constant(0) if index == position else other for index, other in enumerate(sides))
+        if {try_eval(ast.Compare(left, node.ops, [right]), env), try_eval(node, env)} != {True, False}:
+            continue
+        is_sum = ast.unparse(side).startswith("sum(")
+        bindings = iter_bindings(comprehension.generators, env)
+        counted = (each for each in bindings if not is_sum or try_eval(comprehension.elt, {**env, **each}))
+        first = list(islice(counted, MAX_COUNTED_BINDINGS + 1))
+        return (comprehension, first) if len(first) <= MAX_COUNTED_BINDINGS else None
+    return None
+
+
+def _counted_comprehension(node: ast.expr) -> Comprehension | None:
+    match node:
+        case ast.Call(ast.Name("sum" | "len"), [argument], []) if isinstance(argument, Comprehension):
+            return argument
+    return None

@@ -1,0 +1,74 @@
+"""Milestones: the step from which each part of a violation holds for the rest of a counterexample."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from quorate.data.trace import VIOLATED_HEADING, Trace
+from quorate.execution.explain_property import Reason
+from quorate.execution.violation_parts import ViolationPart
+from quorate.language.model import Model
+
+MAX_MILESTONES = 4
+MAX_EXPRESSION_CHARS = 48
+"""A part without a name is marked only if its expression is at most this long."""
+
+DatedPart = tuple[int, ViolationPart]
+
+
+def with_milestones(trace: Trace, reason: Reason | None, view_at: Callable[[int], Model]) -> Trace:
+    """Mark the steps at which the parts of `reason` become true for good, and use their names in the explanation.
+
+    `trace.reasons` must be the lines of `reason`. `view_at` returns the model bound to the state after a step.
+    """
+    parts = [] if reason is None else _distinct_parts(reason.evidence.parts)
+    view_at, last = functools.cache(view_at), len(trace.steps) - 1
+    if trace.kind == "step_invariant":
+        # Its conditions relate two states, so they hold only for the last step.
+        dated = [(last, part) for part in parts if part.is_declared]
+    else:
+        dated = [(step, part) for part in parts if (step := _first_lasting_step(part, trace, view_at)) is not None]
+    dated.sort(key=lambda pair: pair[0])
+    marked = _select_milestones(dated, trace)
+    steps = tuple(
+        replace(step, milestones=texts) if texts != step.milestones else step
+        for number, step in enumerate(trace.steps)
+        for texts in [tuple(part.text for at, part in marked if at == number)]
+    )
+    if reason is None or not marked:
+        return replace(trace, steps=steps)
+    if reason.is_forbidden_conjunction() and len(dated) == len(parts) and all(part.is_named for part in parts):
+        return replace(trace, steps=steps, reasons=(f"{VIOLATED_HEADING} because {_join_dated(dated)}",))
+    declared = [(step, part) for step, part in dated if part.is_declared and part.text not in "".join(trace.reasons)]
+    context = (f"where {_join_dated(declared)}",) if declared else ()
+    return replace(trace, steps=steps, reasons=(*trace.reasons, *context))
+
+
+def _distinct_parts(parts: Sequence[ViolationPart]) -> list[ViolationPart]:
+    """Return the parts that depend on the state, replacing a count by its terms if there are few."""
+    terms = (term for part in parts for term in (part.counted if 0 < len(part.counted) <= MAX_MILESTONES else [part]))
+    return list({part.text: part for part in terms if not part.is_constant}.values())
+
+
+def _first_lasting_step(part: ViolationPart, trace: Trace, view_at: Callable[[int], Model]) -> int | None:
+    """Return the first step from which a part always holds, including a lasso's loop, or None if there is none."""
+    first = len(trace.steps)
+    while first and part.holds(view_at(first - 1)):
+        first -= 1
+    return first if first <= (len(trace.steps) - 1 if trace.loop is None else trace.loop) else None
+
+
+def _select_milestones(dated: Sequence[DatedPart], trace: Trace) -> list[DatedPart]:
+    """Choose a few short parts that are not true from the start, preferring those with names."""
+    short = [(step, part) for step, part in dated if step and (part.is_named or len(part.text) <= MAX_EXPRESSION_CHARS)]
+    if len(short) == 1 and short[0][0] == len(trace.steps) - 1 and not short[0][1].is_declared:
+        # It would only repeat the explanation that follows the last step.
+        return []
+    return sorted(short, key=lambda pair: (not pair[1].is_declared, not pair[1].is_named))[:MAX_MILESTONES]
+
+
+def _join_dated(dated: Sequence[DatedPart]) -> str:
+    *others, last = (f"{part.text} ({f'step {step}' if step else 'from the start'})" for step, part in dated)
+    return f"{', '.join(others)}, and {last}" if others else last
