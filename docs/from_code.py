@@ -44,7 +44,9 @@ def _dataclasses(module: ModuleType) -> list[Any]:
 SECTIONS = {
     "Model checking": _exports("check simulate bounded_check with_faults how_likely"),
     "Proofs": _exports("prove find_lemmas"),
-    "Debugging and repair": _exports("why explain_property rerun state_graph compare mend layout_report title"),
+    "Debugging and repair": _exports(
+        "why explain_property rerun state_graph compare mend layout_report title milestone"
+    ),
     "Testing code": _exports("Adapter covers stateful judged schedules step during pause Machine NotAsTheModel"),
     "Databases": _exports(
         "Postgres MySQL MariaDB SQLite table transaction autocommit F "

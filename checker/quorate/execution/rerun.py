@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -16,6 +15,7 @@ from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.explain_property import Reason, explain_property, with_explanation
 from quorate.execution.explain_step import explain_error
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
+from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.refinement_check import find_refinement_violation
@@ -243,8 +243,8 @@ class _Rerunner:
         return Gone(self.trace(run, "run", None), reason)
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
-        if lock_cycle := explain_lock_cycle(self.model.at(run.last_state)):
-            return Still(replace(self.trace(run, "deadlock", None), reasons=lock_cycle))
+        if explain_lock_cycle(self.model.at(run.last_state)):
+            return Still(with_lock_cycle(self.trace(run, "deadlock", None), self.model))
         steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
         if not steps:
             return Still(self.trace(run, "deadlock", None))

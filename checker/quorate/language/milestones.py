@@ -50,6 +50,12 @@ def milestone_templates(function: Callable[..., Any]) -> tuple[MilestoneTemplate
     return getattr(function, ATTRIBUTE, ())
 
 
+def copy_milestones(original: Callable[..., Any], rewritten: Callable[..., Any]) -> None:
+    """Give a rewritten function the milestones of the function that it replaces."""
+    if templates := milestone_templates(original):
+        setattr(rewritten, ATTRIBUTE, templates)
+
+
 def _parse_template(text: object) -> MilestoneTemplate:
     if not isinstance(text, str) or not text.strip():
         raise _error("@milestone needs a text")
@@ -83,4 +89,4 @@ def _variable_names(code: types.CodeType) -> Iterator[str]:
 
 
 def _error(message: str, hint: str = USAGE_HINT) -> DeclarationError:
-    return DeclarationError("Q021", message, hint)
+    return DeclarationError("Q023", message, hint)

@@ -7,7 +7,6 @@ Quorate, and raises InternalError.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from itertools import pairwise
 
 from quorate.codegen.kernel import Kernel
@@ -15,10 +14,11 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
 from quorate.execution.explain_property import Reason, explain_property
 from quorate.execution.explain_step import attempt_step, find_condition_fault
+from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.state_estimation import find_step_between, violated_constraint
-from quorate.language.generated_steps import NO_LOCK_CYCLE, explain_lock_cycle
+from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
@@ -84,7 +84,7 @@ class TraceReplayer:
         if prop(*views):
             raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
         if prop is NO_LOCK_CYCLE:
-            return replace(self.build_trace("deadlock", None, path), reasons=explain_lock_cycle(views[0]))
+            return with_lock_cycle(self.build_trace("deadlock", None, path), self.model)
         return self.build_trace(violation.kind, prop.name, path, reason=explain_property(prop, *views))
 
     def _violating_successor(self, prop: Property, old: State) -> State:

@@ -77,6 +77,9 @@ def write_explanation(page: TextPage, trace: Trace) -> None:
         for line in textwrap.wrap(shown, max(20, page.width - 2 - len(hang)), break_on_hyphens=False):
             page.line((prefix, DIM), line, indent=2, wraps=False)
             prefix = hang
+        if trace.kind == "deadlock":
+            # Its reasons are separate sentences, not a list under the first.
+            prefix = ""
         budget -= len(text)
         if budget <= 0:
             return

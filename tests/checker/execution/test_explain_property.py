@@ -72,7 +72,7 @@ PLACES = {
     "disjunction": {("x",)},
     "negated_witness": {("role", "n1"), ("term", "n1"), ("term", "n2")},
     "counterexample": {("term", "n1"), ("term", "n2")},
-    "no_witness": {("term",)},
+    "no_witness": {("term", "n1"), ("term", "n2"), ("term", "n3")},
     "module_helper": {("marked",)},
 }
 

@@ -275,4 +275,21 @@ class Counter(Model):
     #            ^^^^^^^^^^^^^^^^
 """,
     ),
+    Entry(
+        "Q023",
+        "invalid milestone",
+        "Decorate a helper method or a property, and use only its variables between the braces.",
+        """\
+from quorate import milestone
+
+
+class Counter(Model):
+    n = Int(0, 2, init=0)
+
+    @milestone("reached {limit}")
+    #^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    def reached(self, bound):
+        return self.n >= bound
+""",
+    ),
 )

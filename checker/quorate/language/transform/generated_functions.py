@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from types import CellType, CodeType, FunctionType
 from typing import Any
 
+from quorate.language.milestones import copy_milestones
 from quorate.language.source.parse_cache import compile_source
 
 _TREE_ATTRIBUTE = "__quorate_tree__"
@@ -42,6 +43,7 @@ def compile_function(tree: ast.FunctionDef, original: FunctionType, names: Mappi
     function = types.FunctionType(code, original.__globals__, tree.name, None, closure)
     function.__module__, function.__kwdefaults__ = original.__module__, original.__kwdefaults__
     vars(function)[_TREE_ATTRIBUTE] = tree
+    copy_milestones(original, function)
     return function
 
 
