@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import pairwise
 
 from quorate.data.trace import Data, StepData, Trace
 from quorate_reports.diagrams.sequence.message_matching import is_message
@@ -30,10 +32,35 @@ def actor_names(steps: Sequence[StepData]) -> list[str]:
     return sorted({step.actor for step in steps if step.actor}, key=lambda name: (len(name), name))
 
 
+def actor_key(actor: str) -> str:
+    """Return the value that identifies an actor: "0" for "ballot 0"."""
+    return re.split("[ =]", actor)[-1]
+
+
+def with_inferred_actor(step: StepData, earlier: Sequence[StepData]) -> StepData:
+    """Return a failing step with its actor, from an argument or field that names the actor in `earlier` steps."""
+    acting = [other for other in earlier if other.actor]
+    for name, value in () if step.node else _named_values(step):
+        uses = [(other.actor, held) for other in acting for field, held in _named_values(other) if field == name]
+        if uses and all(actor_key(actor) == str(held) for actor, held in uses):
+            actor = uses[0][0]
+            return replace(step, actor=f"{actor.removesuffix(actor_key(actor))}{value}")
+    return step
+
+
+def actor_variables(trace: Trace) -> set[str]:
+    """Return the maps that hold the actors' own state: each entry is changed only by the actor that is its key."""
+    owned = dict[str, bool]()
+    for before, step in pairwise(trace.steps) if any(step.actor for step in trace.steps) else ():
+        for name, key in _changed_entries(before, step):
+            owned[name] = owned.get(name, True) and bool(step.actor) and str(key) == actor_key(step.actor)
+    return {name for name, is_owned in owned.items() if is_owned}
+
+
 def without_actor(arguments: Mapping[str, Data], actor: str) -> dict[str, Data]:
     """Return a step's arguments without the leading one if it only repeats the actor."""
     items = list(arguments.items())
-    return dict(items[1:] if items and actor.endswith((f" {items[0][1]}", f"={items[0][1]}")) else items)
+    return dict(items[1:] if items and str(items[0][1]) == actor_key(actor) else items)
 
 
 def shared_lane_name(trace: Trace, steps: Sequence[StepData], taken: Sequence[str]) -> str:
@@ -65,7 +92,7 @@ def _infer_actors(trace: Trace) -> list[str]:
             yield step.arguments[name]
         elif is_message(step.received):
             assert step.received is not None
-            yield from (key for key in _changed_keys(trace.steps[number - 1], step) if key in values)
+            yield from (key for _, key in _changed_entries(trace.steps[number - 1], step) if key in values)
             yield from (value for field, value in step.received["value"].items() if field in carriers)
 
     return [
@@ -80,9 +107,15 @@ def _fields_equal_to(messages: Sequence[Data], value: Data) -> set[str]:
     return {name for name, held in fields if type(value) in (int, str) and type(held) is type(value) and held == value}
 
 
-def _changed_keys(before: StepData, after: StepData) -> Iterator[Data]:
-    """Yield the keys of the map entries that a step changes."""
+def _named_values(step: StepData) -> list[tuple[str, Data]]:
+    """Return a step's arguments and the fields of its messages."""
+    messages = [message["value"] for message in (*step.arguments.values(), *step.sent) if is_message(message)]
+    return [item for fields in (step.arguments, *messages) for item in fields.items()]
+
+
+def _changed_entries(before: StepData, after: StepData) -> Iterator[tuple[str, Data]]:
+    """Yield the variable and key of each map entry that a step changes."""
     for name, new in after.state.items():
         old = before.state.get(name)
         if isinstance(new, dict) and isinstance(old, dict):
-            yield from (pair[0] for pair in new.get("#map", ()) if pair not in old.get("#map", ()))
+            yield from ((name, pair[0]) for pair in new.get("#map", ()) if pair not in old.get("#map", ()))

@@ -8,7 +8,14 @@ from functools import cached_property
 from typing import Literal
 
 from quorate.data.trace import RECIPIENT_FIELDS, Data, StepData, Trace
-from quorate_reports.diagrams.sequence.actor_lanes import actor_names, shared_lane_name, with_actors, without_actor
+from quorate_reports.diagrams.sequence.actor_lanes import (
+    actor_key,
+    actor_names,
+    shared_lane_name,
+    with_actors,
+    with_inferred_actor,
+    without_actor,
+)
 from quorate_reports.diagrams.sequence.lane_state import LaneState, LaneValue
 from quorate_reports.diagrams.sequence.message_labels import DrawnMessage, label_messages
 from quorate_reports.diagrams.sequence.message_matching import (
@@ -218,11 +225,12 @@ class _DiagramBuilder:
     def __init__(self, trace: Trace, view: StateView) -> None:
         self.trace, self.view = trace, view
         failing = failing_step(trace)
-        self.steps = trace.steps if failing is None else (*trace.steps, failing)
+        self.steps = trace.steps if failing is None else (*trace.steps, with_inferred_actor(failing, trace.steps))
         self.node_lanes = {name: index for index, name in enumerate(self._visible_nodes())}
         self.actor_lanes = {name: index for index, name in enumerate(actor_names(self.steps), len(self.node_lanes))}
         self.tracked = select_tracked_variables(trace, view)
-        self.lane_state = LaneState(trace, view, self.node_lanes)
+        self.owner_lanes = {actor_key(name): lane for name, lane in self.actor_lanes.items()} | self.node_lanes
+        self.lane_state = LaneState(trace, view, self.owner_lanes)
         self.lanes = self._build_lanes()
 
     def build(self) -> SequenceDiagram:
@@ -253,7 +261,11 @@ class _DiagramBuilder:
         if not lanes:
             return [Lane(printable(self.trace.model), False), *variables]
         nodeless = [number for number, step in enumerate(self.steps) if number and self._is_nodeless(step)]
-        unplaced = [n for n in nodeless if _has_messages(self.steps[n]) or not self._written_lanes(n, variables)]
+        unplaced = [
+            n
+            for n in nodeless
+            if _has_messages(self.steps[n]) or self.steps[n].read or not self._written_lanes(n, variables)
+        ]
         if steps := [self.steps[number] for number in unplaced if not self.steps[number].is_tick]:
             name = shared_lane_name(self.trace, steps, [lane.name for lane in (*lanes, *variables)])
             lanes.append(Lane(printable(name), False))
@@ -393,7 +405,7 @@ class _DiagramBuilder:
         if edge.end and edge.status != "lost":
             return source, self._step_lane(edge.end)
         addressees = [edge.unhandled and edge.unhandled.node, *map(fields.get, RECIPIENT_FIELDS)]
-        return source, next((lane for lane in map(self._node_lane, addressees) if lane is not None), None)
+        return source, next((self.owner_lanes[name] for name in map(str, addressees) if name in self.owner_lanes), None)
 
     def _find_outages(self) -> Iterator[Outage]:
         for number, end in self._recovery_steps().items():
@@ -422,7 +434,7 @@ def _is_network_fault(step: StepData) -> bool:
 
 
 def _has_messages(step: StepData) -> bool:
-    return step.received is not None or bool(step.sent or step.read)
+    return step.received is not None or bool(step.sent)
 
 
 def _set_elements(value: Data) -> list[Data]:

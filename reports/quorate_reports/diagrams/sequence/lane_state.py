@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.data.trace import Trace
+from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_blank, is_enum
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
@@ -32,11 +33,12 @@ MAX_ROW_WIDTH = 120
 class LaneState:
     """The values on the lanes of a diagram. `shared` holds those that get a lane of their own.
 
-    `owners` maps the name of each node that has a lane to the lane's index.
+    `owners` maps the name of each node, and the key of each actor, that has a lane to the lane's index.
     """
 
     def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
         self._trace, self._view, self._owners = trace, view, owners
+        self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
         histories = {name: tuple(state.get(name) for state in view.states) for name in view.states[0]}
         variables = [TrackedVariable((name,), printable(name), history) for name, history in histories.items()]
@@ -73,11 +75,13 @@ class LaneState:
     # -- the lanes of nodes
 
     def _is_per_node(self, tracked: TrackedVariable) -> bool:
-        """Return True if a variable is a map whose keys are all nodes."""
+        """Return True if a variable is a map whose keys are all nodes, or that holds the state of other actors."""
         if not all(isinstance(value, dict) and "#map" in value for value in tracked.history):
             return False
         keys = [key for value in tracked.history for key, _ in value["#map"]]
-        return bool(keys) and all(key in self._trace.lanes for key in keys)
+        return tracked.variable in self._actor_variables or (
+            bool(keys) and all(key in self._trace.lanes for key in keys)
+        )
 
     def _node_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:
         """Split a per-node variable into groups of values that have the same label, one value per node."""
