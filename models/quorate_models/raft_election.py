@@ -60,6 +60,7 @@ class RaftElection(Model):
     network = Network(RequestVote, Vote)
 
     properties = [election_safety, leader_elected, majority_suffices]
+    diagram_variables = {election_safety: ["term", "voted_for", "role", "votes"]}
     lemmas = [votes_stand, one_vote_sent, votes_are_known, leaders_have_a_majority]
 
     @action(i=Server)

@@ -122,6 +122,7 @@ class RaftTla(Model):
     network = Network(RequestVote, Vote, AppendEntries, Appended, duplicates=False, capacity=max_messages + 1)
 
     properties = [*PROMISES, majority_suffices, committed_by_majority]
+    diagram_variables = {election_safety: ["term", "voted_for", "role", "votes"]}
     lemmas = [
         votes_were_given,
         votes_are_counted_once,

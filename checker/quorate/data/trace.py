@@ -133,7 +133,8 @@ class Trace(Renderable, Sequence["Step"]):
     enabled in the last state. `reasons` explain the violation, if known, and `decided_by` lists the parts of the state
     that they mention. `lanes` names the participating nodes in order. `reproduce` is a command that finds the trace
     again, and `source` identifies the model. `doc` is the property's docstring, and `reads` lists the variables that it
-    reads. The `hidden` variables are stored, but displayed only on request.
+    reads. The `hidden` variables are stored, but displayed only on request. `diagram_variables` is the model's
+    choice of the variables that a sequence diagram draws, if it makes one.
     """
 
     model: str
@@ -153,6 +154,7 @@ class Trace(Renderable, Sequence["Step"]):
     is_stuck: bool = False
     hidden: tuple[str, ...] = ()
     unhandled: tuple[UnhandledMessage, ...] = ()
+    diagram_variables: tuple[str, ...] = ()
 
     @builtins.property
     def explanation(self) -> str | None:

@@ -11,16 +11,18 @@ from dataclasses import replace
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.data.trace import Trace
+from quorate.language.diagram_variables import diagram_variables
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
 
 def with_property_info(trace: Trace, model: Model) -> Trace:
-    """Return the trace annotated with the docstring and the read set of its property."""
+    """Return the trace annotated with the docstring, the read set and the diagram variables of its property."""
     declared = (*model.model_properties(), *model.model_lemmas(), *model.constraints(), *model._probabilistic_queries())
     # If evaluating a property failed, the fault names that property.
     name = trace.property if trace.fault is None else trace.fault.action
     prop = next((candidate for candidate in declared if candidate.name == name), None)
+    trace = replace(trace, diagram_variables=diagram_variables(model, name))
     if prop is None:
         return trace
     return replace(trace, property=prop.name, doc=prop.doc, reads=variables_read(prop, model))

@@ -21,6 +21,7 @@ from quorate.language.argument_ranges import disambiguate_ranges
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declaration_hints import suggest_declaration
 from quorate.language.declarations import Declaration, Resolver, resolve_constant
+from quorate.language.diagram_variables import declared_diagram_variables
 from quorate.language.display_hints import recorded_step_title
 from quorate.language.enabled import bound_guard
 from quorate.language.initial_value_hints import suggest_init
@@ -130,6 +131,7 @@ class Model:
         if not self.variables:
             msg = f"{type(self).__name__} has no state variable"
             raise error_at(type(self), "Q013", msg, None, self._hint_for_no_variables())
+        declared_diagram_variables(self)
 
     @classmethod
     def chance_questions(cls) -> tuple[MdpQuery, ...]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from enum import Enum
 
 from quorate import Bool, Bound, Int, Map, Model, Node, Option, Param, Set, action, require, within
+from quorate_invariants.raft import election_safety
 
 
 class Elections(Model):
@@ -43,6 +44,8 @@ class Elections(Model):
     votes = Map(Server, Set(Server), init=set())
 
     crashed = Int(0, crashes, init=0)
+
+    diagram_variables = {election_safety: ["term", "voted_for", "role", "votes"]}
 
     @action(i=Server)
     def time_out(self, i):

@@ -48,6 +48,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         "fault": None if trace.fault is None else fault_to_data(trace.fault),
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
+        **({"diagram_variables": list(trace.diagram_variables)} if trace.diagram_variables else {}),
     }
 
 
@@ -96,6 +97,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "fault": None if fault is None else fault_from_data(fault),
         "hidden": read_unique_names(data, "hidden"),
         "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
+        "diagram_variables": read_unique_names(data, "diagram_variables"),
     }
 
 

@@ -35,7 +35,8 @@ class StateView:
 
     def requested_variables(self, trace: Trace) -> list[str]:
         """Return the variables and expressions that a diagram draws whether or not the property reads them."""
-        return [name for name in self.states[0] if name in self.pinned or name in self.only]
+        chosen = self.only or trace.diagram_variables
+        return [name for name in self.states[0] if name in chosen or name in self.pinned]
 
     def changes_at(self, number: int) -> tuple[Change, ...]:
         """Return step `number`'s changes to unpinned variables or, for a clock tick, the time and expired timers."""

@@ -121,6 +121,6 @@ def _cti_from_json(data: dict[str, Any]) -> Induction:
         StepData(**{key: tuple(value) if isinstance(value, list) else value for key, value in step.items()})
         for step in trace.pop("steps")
     )
-    names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden", "unhandled")}
+    names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden", "unhandled", "diagram_variables")}
     restored = Trace(**trace | names, steps=steps)
     return Induction(**data | {"contradicts": tuple(data["contradicts"])}, trace=restored)

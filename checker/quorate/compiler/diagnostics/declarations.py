@@ -292,4 +292,15 @@ class Counter(Model):
         return self.n >= bound
 """,
     ),
+    Entry(
+        "Q024",
+        "invalid `diagram_variables`",
+        "List the names of state variables, or map properties to such lists.",
+        """\
+class Counter(Model):
+    count = Int(0, 2, init=0)
+    diagram_variables = ["cuont"]
+    #                   ^^^^^^^^^
+""",
+    ),
 )

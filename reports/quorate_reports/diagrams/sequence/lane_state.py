@@ -44,8 +44,10 @@ class LaneState:
         variables = [TrackedVariable((name,), printable(name), history) for name, history in histories.items()]
         self._variables = {tracked.variable: tracked for tracked in variables if not is_network(tracked.history)}
         self._requested = [name for name in view.requested_variables(trace) if name in self._variables]
+        # A choice by the user or the model replaces the automatic one. Expressions only add to it.
+        self._is_automatic = all(name in view.pinned for name in self._requested)
+        read = [name for name in self._variables if name in trace.reads and self._is_automatic]
         # Variables that decide the property have priority.
-        read = [name for name in self._variables if name in trace.reads and name not in self._requested]
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
         self._per_node = {
             name: self._node_groups(tracked) for name, tracked in self._variables.items() if self._is_per_node(tracked)
@@ -87,9 +89,8 @@ class LaneState:
         """Split a per-node variable into groups of values that have the same label, one value per node."""
         entries = [entry for entry in variable.entries() if entry.key in self._owners]
         groups = self._split([replace(entry, own_label=variable.name) for entry in entries])
-        return [group for group in groups if any(map(self._matters, group))] or [
-            group for group in groups if variable.variable in self._requested
-        ]
+        relevant = [group for group in groups if any(map(self._matters, group))]
+        return groups if not relevant and variable.variable in self._requested else relevant
 
     def _split(self, group: list[TrackedVariable]) -> list[list[TrackedVariable]]:
         """Split records into fields and wide maps into entries. Omit values that remain too wide."""
@@ -119,6 +120,8 @@ class LaneState:
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
         """Choose the requested values and those that the property reads or, if there are none, those that change."""
         requested = [group for name in self._requested for group in self._per_node.get(name, ())]
+        if not self._is_automatic:
+            return requested
         read = [group for name in self._read for group in self._per_node.get(name, ())]
         chosen = [*requested, *read[: max(0, MAX_NODE_VALUES - len(requested))]]
         others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
