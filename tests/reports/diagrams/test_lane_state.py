@@ -104,6 +104,19 @@ def test_changing_variables_are_drawn_if_the_property_reads_none(reads):
     assert list(final_values(trace_of({"promised": [0, 1], "rank": [3, 3]}, reads=reads))) == ["promised"]
 
 
+def test_an_actors_own_entries_are_on_its_lane_in_distinct_shades():
+    def step(actor, first, second, count):
+        state = {"phase": {"#map": [[1, first], [2, second]]}, "count": {"#map": [[1, count], [2, 0]]}}
+        state["role"] = {"#map": [["s1", "LEADER" if count else "FOLLOWER"]]}
+        return StepData("act" if actor else None, {}, state, actor=actor)
+
+    steps = step("", "IDLE", "IDLE", 0), step("ballot 1", "BUSY", "IDLE", 0), step("ballot 2", "BUSY", "BUSY", 1)
+    diagram = build_diagram(replace(TRACE, steps=steps, lanes=("s1",), reads=(), decided_by=()))
+    assert [lane.name for lane in diagram.lanes] == ["s1", "ballot 1", "ballot 2", "count[1]"]
+    drawn = [(value.text, value.shade) for (value,) in diagram.rows[-1].lane_values]
+    assert drawn == [("LEADER", 3), ("BUSY", 1), ("BUSY", 1), ("1", 0)]
+
+
 def test_options_override_the_models_choice_which_overrides_the_propertys():
     chosen = trace_from_data(json.loads(trace_to_json(replace(TRACE, diagram_variables=("term", "votes")))))
     assert list(final_values(chosen)) == ["term", "votes"]

@@ -3,6 +3,7 @@ otherwise on a lane of its own."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -26,7 +27,7 @@ MAX_CONTEXT_LANES = 3
 MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
-MAX_ROW_WIDTH = 120
+MAX_ROW_WIDTH = 140
 """The characters that the nodes share for a value that cannot be split."""
 
 
@@ -54,7 +55,7 @@ class LaneState:
         }
         self._on_nodes = self._style_groups(self._select_node_groups())
         self.shared = tuple(self._select_shared())
-        self._shared_styles = [ValueStyle([tracked], self._nodes, colors_lane=False) for tracked in self.shared]
+        self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
 
     def values_at(self, row: int, lane_count: int, *, is_last: bool) -> tuple[tuple[LaneValue, ...], ...]:
         """Return the values on each lane after a row's step. The lanes of `shared` are the last ones."""
@@ -108,7 +109,7 @@ class LaneState:
         return [group] if group and is_kept else []
 
     def _fits(self, tracked: TrackedVariable, width: int = MAX_VALUE_WIDTH) -> bool:
-        style = ValueStyle([tracked], self._nodes, colors_lane=False)
+        style = ValueStyle([tracked], self._nodes)
         values = (style.lane_value(tracked, start, ()) for start, _, _ in tracked.value_runs())
         texts = ("|".join(cell.text for cell in value.cells) or value.text for value in values)
         return all(text_width(text) <= width for text in texts)
@@ -123,12 +124,14 @@ class LaneState:
         if not self._is_automatic:
             return requested
         read = [group for name in self._read for group in self._per_node.get(name, ())]
-        chosen = [*requested, *read[: max(0, MAX_NODE_VALUES - len(requested))]]
+        chosen = _add_while_room(requested, read, MAX_NODE_VALUES)
         others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
         enums = [group for group in others if self._is_enum(group)]
         if not any(tracked.ever_changes for group in chosen for tracked in group):
-            chosen += [*enums[:1], *(group for group in others if group not in enums[:1])][:MAX_FALLBACK_VALUES]
-        elif len(enums) == 1 and not any(map(self._is_enum, chosen)):
+            colors = _add_while_room([], enums, 1)
+            others = [group for group in others if group not in colors]
+            return [*chosen, *_add_while_room(colors, others, MAX_FALLBACK_VALUES)]
+        if len(enums) == 1 and not any(map(self._is_enum, chosen)):
             # The only enum is the node's role or phase, and a color takes no space.
             chosen += enums
         return chosen
@@ -139,11 +142,12 @@ class LaneState:
     def _style_groups(self, groups: Sequence[list[TrackedVariable]]) -> list[tuple[TrackedVariable, ValueStyle]]:
         """Pair each value with its style, in declaration order. An enum has priority over a boolean as the color."""
         enums = sorted(filter(self._is_enum, groups), key=lambda group: isinstance(group[0].history[0], bool))
-        coloring = max(enums, key=lambda group: any(tracked.ever_changes for tracked in group), default=None)
+        colors = _add_while_room([], sorted(enums, key=lambda group: not any(v.ever_changes for v in group)), 1)
         order = list(self._variables)
-        styled = []
+        styled, used_shades = [], 0
         for group in sorted(groups, key=lambda group: order.index(group[0].variable)):
-            style = ValueStyle(group, self._nodes, colors_lane=group is coloring)
+            style = ValueStyle(group, self._nodes, first_shade=used_shades if group in colors else None)
+            used_shades += style.shade_count if group in colors else 0
             styled += [(tracked, style) for tracked in group]
         return styled
 
@@ -181,3 +185,15 @@ class LaneState:
         """Yield the variables that change on clock ticks, if the diagram shows the time instead."""
         ticks = [number for number, step in enumerate(self._trace.steps) if step.is_tick and self._view.clock]
         yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))
+
+
+def _add_while_room(
+    chosen: Sequence[list[TrackedVariable]], candidates: Sequence[list[TrackedVariable]], limit: int
+) -> list[list[TrackedVariable]]:
+    """Return `chosen` and each further group of values that leaves all of its lanes with at most `limit` values."""
+    groups = list(chosen)
+    for candidate in candidates:
+        counts = Counter(tracked.path[1] for group in groups for tracked in group)
+        if all(counts[tracked.path[1]] < limit for tracked in candidate):
+            groups.append(candidate)
+    return groups

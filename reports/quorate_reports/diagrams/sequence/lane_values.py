@@ -44,9 +44,13 @@ class LaneValue:
 
 
 class ValueStyle:
-    """The kind and the shades that the values with one label share on all lanes."""
+    """The kind and the shades that the values with one label share on all lanes.
 
-    def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], *, colors_lane: bool) -> None:
+    If `first_shade` is given, the values color their lanes, with the shades from that index on.
+    """
+
+    def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], first_shade: int | None = None) -> None:
+        colors_lane = first_shade is not None
         values = [value for row in zip(*(tracked.history for tracked in group), strict=True) for value in row]
         self.kind: ValueKind = "enum" if colors_lane else _kind_of(values, nodes)
         elements = [element for value in values for element in _elements(value)]
@@ -55,7 +59,8 @@ class ValueStyle:
         keys = [self._cell_parts(element)[0] for element in elements] if self.kind == "sequence" else []
         if colors_lane:
             keys = ["False", "True"] if isinstance(values[0], bool) else [format_value(value) for value in values]
-        self._shades = {key: shade for shade, key in enumerate(dict.fromkeys(keys))}
+        self._shades = {key: shade for shade, key in enumerate(dict.fromkeys(keys), first_shade or 0)}
+        self.shade_count = len(self._shades)
 
     def lane_value(self, tracked: TrackedVariable, row: int, deciding: Sequence[StatePath]) -> LaneValue:
         """Return the value of `tracked` in `row`, blaming the parts that the `deciding` paths name."""
