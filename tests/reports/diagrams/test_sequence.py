@@ -239,8 +239,9 @@ def test_value_too_wide_for_column_becomes_side_note():
 
 
 def test_network_changes_shown_by_arrows_are_not_listed(post):
-    places = {change.path for row in build_diagram(post).rows for change in row.changes}
-    assert places == {"count"}
+    diagram = build_diagram(post)
+    assert diagram.lanes[-1].name == "count"
+    assert [change for row in diagram.rows for change in row.changes] == []
 
 
 def test_network_changes_without_arrows_are_listed(post):

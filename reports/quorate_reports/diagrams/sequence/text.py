@@ -129,7 +129,7 @@ class _TextDiagramWriter:
             x = self.lane_xs[lane] + 2
             style = (GOOD if self.diagram.is_witness else BAD) if value.is_blamed else "" if value.is_changed else DIM
             pieces = split_at_width(text, max(MIN_VALUE_WIDTH, self.page.width - x))
-            placements += [(x, piece, style) for piece in pieces]
+            placements += [(min(x, self.page.width - text_width(pieces[0])), piece, style) for piece in pieces]
         return placements
 
     def _note_lines(self, number: int, row: DiagramRow) -> Iterator[list[Segment]]:
