@@ -1,82 +1,111 @@
-"""The texts and pixel widths of a sequence diagram's labels: for steps, variable values and message arrows."""
+"""The labels of a sequence diagram, each wrapped to a given width: steps, messages, state, milestones and notes."""
 
 from __future__ import annotations
 
-import re
+from collections.abc import Iterable
 
+from quorate_reports.diagrams.palette import SHADE_COUNT
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
-from quorate_reports.diagrams.text_spans import wrap_label
+from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
+from quorate_reports.diagrams.sequence.shapes import (
+    CHAR_PX,
+    LINE_HEIGHT,
+    Block,
+    Rect,
+    Shape,
+    Text,
+    flow,
+    framed,
+    paragraph,
+)
+from quorate_reports.diagrams.text_spans import change_spans, variable_spans, wrap_spans
 from quorate_reports.text.columns import text_width
 
-CHAR_PX, SMALL_CHAR_PX = 7.85, 7.25
-"""Monospace character widths at 13 px and 12 px, slightly overestimated to allow for fallback fonts."""
-MAX_ACTION_CHARS, MAX_LABEL_CHARS = 24, 20
-MAX_TITLE_CHARS = 36
-MAX_FIELD_LINES = 3
+MAX_NOTE_LINES = 8
+STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost", "ignored": "ignored"}
+DOT_SIZE = 10
 
 
-def small_text_width(text: str) -> float:
-    return text_width(text) * SMALL_CHAR_PX
+def step_label(row: DiagramRow, width: float) -> Block:
+    """Return a step's title or call. Injected faults and inferred steps are framed."""
+    text = f"✗ {row.short_call}" if row.fails else row.short_call
+    css = f"step {row.highlight}"
+    if row.failure or row.is_guess:
+        frame = "box" + " fault" * bool(row.failure) + " guess" * row.is_guess
+        return framed(paragraph(text, width - 10, css), frame)
+    return paragraph(text, width, css)
 
 
-def truncate(text: str, max_width: int) -> str:
-    """Truncate `text` to `max_width` columns, ending it with an ellipsis if it was shortened."""
-    if text_width(text) <= max_width:
-        return text
-    while text_width(text) >= max_width:
-        text = text[:-1]
-    return f"{text}…"
+def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Block:
+    """Return a message's type and fields, and what became of it unless it was simply delivered."""
+    parts = [
+        paragraph(STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
+        paragraph(arrow.tag, width, "message"),
+        paragraph(f"to {addressee}" if addressee else "", width, "message"),
+        paragraph(arrow.fields, width, "soft"),
+    ]
+    return flow(parts, width, CHAR_PX, 0)
 
 
-def box_text(row: DiagramRow) -> str:
-    """Return a step's title or its truncated call, prefixed with ✗ if the step fails."""
-    text = f"✗ {step_label(row)}" if row.fails else step_label(row)
-    return text if row.is_titled else truncate(text, MAX_ACTION_CHARS)
+def milestone_label(text: str, width: float) -> Block:
+    return framed(paragraph(f"★ {text}", width - 14, "inverse"), "milestone", 7)
 
 
-def box_lines(row: DiagramRow) -> list[str]:
-    """Return the lines in a step's box. If a title needs several, a statement's result starts a new one."""
-    text = box_text(row)
-    if text_width(text) <= MAX_TITLE_CHARS:
-        return [text]
-    return [line for part in re.split(" (?=→|waits for)", text) for line in wrap_label(part, MAX_TITLE_CHARS)]
+def shade_class(value: LaneValue | Cell) -> str:
+    return f"shade{value.shade % SHADE_COUNT}"
 
 
-def step_label(row: DiagramRow) -> str:
-    """Return a step's abbreviated action call if it fits in a box, or else only the action name."""
-    return row.short_call if text_width(row.short_call) <= MAX_ACTION_CHARS else row.action
+def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> Block:
+    """Return the values of one lane side by side, with the enum that colors the lane first."""
+    ordered = sorted(values, key=lambda value: value.kind != "enum")
+    return flow((_value_label(value, lane_name, width) for value in ordered), width)
 
 
-def box_width(row: DiagramRow) -> float:
-    return max(map(text_width, box_lines(row))) * CHAR_PX + 18
+def _value_label(value: LaneValue, lane_name: str, width: float) -> Block:
+    name = "" if value.variable == lane_name else value.variable
+    if value.kind in ("sequence", "node_set") and value.cells:
+        is_sequence = value.kind == "sequence"
+        cells = [sequence_cell(cell, width) if is_sequence else node_dot(cell) for cell in value.cells]
+        is_blamed_whole = value.is_blamed and not any(cell.is_blamed for cell in value.cells)
+        title = _badge(name, "", width, is_blamed=True) if is_blamed_whole else paragraph(name, width, "soft")
+        return flow([title, flow(cells, width, 0, 2)], width, 4, 1)
+    if value.kind == "enum":
+        is_self_explanatory = value.text not in ("True", "False", "None")
+        text = value.text if is_self_explanatory else f"{name} {value.text}".lstrip()
+        if value.is_blamed:
+            return _badge("", text, width, is_blamed=True)
+        return framed(paragraph(text, width - 10), f"member {shade_class(value)}")
+    return _badge(name, value.text, width, is_blamed=value.is_blamed)
 
 
-def badge_text(diagram: SequenceDiagram, lane: int, row: int) -> str:
-    """Return the initial or changed value to show on a variable's lane in `row`, or "" if there is none."""
-    variable = diagram.lanes[lane].variable
-    if variable is None or (row and not variable.changes_at(row)):
-        return ""
-    step = f"{box_text(diagram.rows[row])} → " if diagram.rows[row].lane == lane else ""
-    return f"{step}{variable.value_at(row)}"
+def _badge(name: str, text: str, width: float, *, is_blamed: bool) -> Block:
+    name_css, text_css = ("inverse", "inverse") if is_blamed else ("soft", "new")
+    parts = [paragraph(name, width - 10, name_css), paragraph(text, width - 10, text_css)]
+    return framed(flow(parts, width - 10, 5, 0), "blamed" if is_blamed else "badge", radius=8)
 
 
-def badge_width(text: str) -> float:
-    """Return the width in pixels of the rounded box around a variable's value."""
-    return text_width(text) * CHAR_PX + 20
+def sequence_cell(cell: Cell, width: float) -> Block:
+    text = paragraph(cell.text, width - 14, "inverse" if cell.is_blamed else "new")
+    return framed(text, "cell blamed" if cell.is_blamed else f"cell {shade_class(cell)}", 7, 0)
 
 
-def label_lines(arrow: MessageArrow) -> tuple[str, ...]:
-    """Return an arrow's label: the message type and its wrapped fields, or a single line if it is never received."""
-    if arrow.end is None or arrow.status == "lost":
-        prefix = "lost: " if arrow.status == "lost" else ""
-        return (truncate(f"{prefix}{arrow.label}", MAX_LABEL_CHARS + 6),)
-    suffix = {"again": " again", "kept": " requeued"}.get(arrow.status, "")
-    tag = truncate(arrow.tag, MAX_LABEL_CHARS - len(suffix)) + suffix
-    fields = wrap_label(arrow.fields, MAX_LABEL_CHARS) if arrow.fields and arrow.status != "kept" else []
-    if len(fields) > MAX_FIELD_LINES:
-        fields = [*fields[: MAX_FIELD_LINES - 1], f"{fields[MAX_FIELD_LINES - 1]} …"]
-    return (tag, *(truncate(text, MAX_LABEL_CHARS) for text in fields))
+def node_dot(cell: Cell) -> Block:
+    """Return a node's dot in a set of nodes: filled for a member, and inside a square if it decides the verdict."""
+    shapes: list[Shape] = [Rect("frame", 0, 2, DOT_SIZE + 6, DOT_SIZE + 6)] if cell.is_blamed else []
+    shapes.append(Rect("dot" if cell.is_filled else "dot hollow", 3, 5, DOT_SIZE, DOT_SIZE, DOT_SIZE / 2))
+    return Block(DOT_SIZE + 6, 19, tuple(shapes))
 
 
-def label_width(arrow: MessageArrow) -> float:
-    return max(map(small_text_width, label_lines(arrow)))
+def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
+    """Return the note next to a row: the changes and values that no lane shows."""
+    row = diagram.rows[number]
+    entries = [change_spans(change) for change in row.changes]
+    if number or diagram.shows_initial_state:
+        entries += [variable_spans(line) for _, lines in row.state for line in lines]
+    columns = int(width / CHAR_PX)
+    lines = [line for spans in entries for line in wrap_spans(spans, columns)]
+    if len(lines) > MAX_NOTE_LINES:
+        lines[MAX_NOTE_LINES - 1 :] = [((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
+    longest = max((text_width("".join(text for text, _ in line).rstrip()) for line in lines), default=0)
+    shapes = tuple(Text("", 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
+    return Block(longest * CHAR_PX, LINE_HEIGHT * len(lines), shapes)

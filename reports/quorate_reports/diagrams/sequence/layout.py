@@ -1,320 +1,236 @@
-"""Pixel layout of a sequence diagram: positions of lanes, rows and arrows such that no labels overlap."""
+"""Pixel layout of a sequence diagram.
+
+Every label is wrapped into the gap to the right of a lane. Within a row, the labels of a gap are stacked, and each
+horizontal arrow has a height of its own. Labels therefore overlap neither each other nor lanes nor arrows.
+"""
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Sequence
 from dataclasses import dataclass
-from functools import cached_property
 
-from quorate_reports.diagrams.sequence.arrow_routing import BoundingBox, route_around
+from quorate_reports.diagrams.sequence.arrow_routing import (
+    LANE_WIDTH,
+    STUB_LENGTH,
+    Tracks,
+    arrowhead,
+    departure_side,
+    descending_wire,
+    home_lane,
+    is_stub,
+    label_gap,
+    open_start,
+    straight_arrow,
+)
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import (
-    CHAR_PX,
-    SMALL_CHAR_PX,
-    badge_text,
-    badge_width,
-    box_lines,
-    box_width,
-    label_lines,
-    label_width,
+    message_label,
+    milestone_label,
+    note_label,
+    state_label,
     step_label,
 )
-from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable
-from quorate_reports.diagrams.text_spans import SpanLine, TextSpan, change_spans, variable_spans, wrap_spans
-from quorate_reports.text.columns import text_width
+from quorate_reports.diagrams.sequence.shapes import Block, Rect, Shape, Stroke, Text, paragraph
 
-LINE_HEIGHT, SMALL_LINE_HEIGHT = 16, 14
-MARGIN, GAP = 20, 20
-NUMBER_WIDTH = 48
-ROW_HEIGHT = 40
-BOX_HEIGHT = 24
-MAX_NOTE_CHARS, MAX_NOTE_LINES = 52, 6
-"""The limits on the line length and the number of lines of the note next to a row."""
-LABEL_PADDING = 18
-"""The length by which an arrow's horizontal segment exceeds its label."""
-MAX_ROUTED_ROWS = 200
-"""Longer arrows are not routed around boxes: routing is slow, and they are too long to follow by eye."""
-STUB_LENGTH = 26
-"""The length of the arrow of a message that is never received."""
-
-
-@dataclass(frozen=True)
-class ArrowPath:
-    """An arrow's polyline and label position. `open_start` means that the message was sent before the trace began."""
-
-    points: tuple[tuple[float, float], ...]
-    label: tuple[str, ...]
-    label_xy: tuple[float, float]
-    anchor: str
-    open_start: bool = False
+MAX_WIDTH = 1280
+"""Labels are wrapped to keep a diagram within this width, but never to less than `MIN_WRAP`."""
+MIN_WRAP, MAX_WRAP = 110, 400
+MIN_LABEL_WIDTH = 70
+MARGIN, NUMBER_WIDTH, LOOP_WIDTH = 20, 56, 24
+ROW_PADDING, LABEL_SPACING = 6, 3
+HALF_LINE = 9
+"""The distance from the top of a label to the middle of its first line."""
+STUB_WIDTH = STUB_LENGTH + 4
+REACH = LANE_WIDTH / 2 + 1
+"""The distance from the center of a lane at which an arrow ends."""
 
 
 @dataclass(frozen=True)
 class DiagramLayout:
-    """The pixel coordinates of the parts of a sequence diagram.
+    """The positioned shapes of a sequence diagram's `rows` and `arrows`, in the diagram's order.
 
-    `lane_xs` and `column_xs` are the centers of the lanes and variable columns, and `column_edges` bounds the columns'
-    background. `row_tops` ends with the bottom of the last row. `row_ys` are the centers of the steps. `paths` follows
-    the order of the diagram's arrows.
+    `lane_xs` are the centers of the lanes, and `lane_names` their wrapped names. `row_tops` ends with the bottom of the
+    last row, and `row_ys` are the heights of the steps.
     """
 
     width: float
-    spacing: float
-    bracket_width: float
-    notes_x: float
-    lane_xs: tuple[float, ...]
-    column_xs: tuple[float, ...]
-    column_edges: tuple[float, float]
-    row_tops: tuple[float, ...]
-    row_ys: tuple[float, ...]
-    notes: tuple[tuple[SpanLine, ...], ...]
-    paths: tuple[ArrowPath, ...]
+    lane_xs: Sequence[float]
+    lane_names: Sequence[Block]
+    row_tops: Sequence[float]
+    row_ys: Sequence[float]
+    rows: Sequence[Sequence[Shape]]
+    arrows: Sequence[Sequence[Shape]]
 
 
-def compute_layout(diagram: SequenceDiagram, *, has_notes: bool = True) -> DiagramLayout:
-    """Lay out a diagram. If `has_notes`, add notes for the changes that its lanes and columns do not show."""
-    return _LayoutBuilder(diagram, has_notes).build()
+def compute_layout(diagram: SequenceDiagram, max_width: float = MAX_WIDTH) -> DiagramLayout:
+    """Lay out a diagram, wrapping its widest labels if it would be wider than `max_width`."""
+    tracks = Tracks(diagram.arrows)
+    # The first pass only measures. Each gap then gets the width of its widest label, up to a common limit.
+    natural = _LayoutPass(diagram, tracks, [MAX_WRAP] * (len(diagram.lanes) + 1))
+    natural.run()
+    available = max_width - (natural.width - sum(natural.widths))
+    limits = range(MAX_WRAP, MIN_WRAP, -2)
+    limit = next((limit for limit in limits if sum(min(w, limit) for w in natural.used) <= available), MIN_WRAP)
+    return _LayoutPass(diagram, tracks, [min(width, limit) for width in natural.used]).run()
 
 
-def box_height(row: DiagramRow) -> int:
-    return BOX_HEIGHT + LINE_HEIGHT * (len(box_lines(row)) - 1)
+class _LayoutPass:
+    """A top-to-bottom placement of all rows. `widths` holds the label width of each lane's gap, then of the notes."""
 
+    def __init__(self, diagram: SequenceDiagram, tracks: Tracks, widths: Sequence[float]) -> None:
+        self.diagram, self.tracks, self.widths = diagram, tracks, widths
+        self.notes_gap = len(diagram.lanes)
+        self.used = [*[float(MIN_LABEL_WIDTH)] * (self.notes_gap - 1), 0.0, 0.0]
+        self.number_x = MARGIN + LOOP_WIDTH * diagram.returns
+        self.lane_xs: list[float] = []
+        self.lefts: list[float] = []
+        x: float = self.number_x + NUMBER_WIDTH
+        for lane in range(self.notes_gap):
+            self.lane_xs.append(x)
+            self.lefts.append(x + tracks.clearance(lane, 1))
+            x = round(self.lefts[-1] + widths[lane] + tracks.clearance(lane + 1, -1) + 4)
+        self.lefts.append(x)
+        self.width = x + widths[-1] + MARGIN
+        self.row_ys: list[float] = []
+        self.arrows: list[list[Shape]] = [[] for _ in diagram.arrows]
+        # The current row's shapes, and the height in each gap from which it is still empty.
+        self.shapes: list[Shape] = []
+        self.free: list[float] = []
 
-class _LayoutBuilder:
-    """A layout pass that measures boxes and labels, spaces the lanes to fit them, and routes the arrows."""
-
-    def __init__(self, diagram: SequenceDiagram, has_notes: bool) -> None:
-        self.diagram = diagram
-        self.half_widths = [box_width(row) / 2 for row in diagram.rows]
-        self.outgoing: dict[int | None, list[MessageArrow]] = {}
-        for arrow in diagram.arrows:
-            self.outgoing.setdefault(arrow.start, []).append(arrow)
-        self.stub_counts: dict[int, int] = {}
-        self.stub_indices: list[int] = []
-        for arrow in diagram.arrows:
-            start = arrow.start or 0
-            self.stub_indices.append(self.stub_counts.get(start, 0))
-            if arrow.end is None:
-                self.stub_counts[start] = self.stub_counts.get(start, 0) + 1
-        self.notes = [self._note_lines(number) if has_notes else [] for number in range(len(diagram.rows))]
-
-    def build(self) -> DiagramLayout:
+    def run(self) -> DiagramLayout:
         diagram = self.diagram
-        node_lanes = [number for number, lane in enumerate(diagram.lanes) if lane.variable is None]
-        self.spacing = self._lane_spacing(node_lanes)
-        bracket = 22.0 if diagram.returns else 0.0
-        first_x = MARGIN + bracket + NUMBER_WIDTH + (self._overhang(0, -1) if node_lanes else 0.0)
-        lanes = [first_x + self.spacing * number for number in node_lanes]
-        edge = lanes[-1] + self._overhang(len(node_lanes) - 1, 1) if node_lanes else first_x
-        for number in range(len(node_lanes), len(diagram.lanes)):
-            lanes.append(edge + GAP + self._variable_lane_width(number) / 2)
-            edge = lanes[-1] + self._variable_lane_width(number) / 2
-        self.lane_xs = tuple(lanes)
-        columns_x = edge + GAP
-        columns, edge = _position_columns(diagram.columns, columns_x)
-        notes_x = edge + GAP if columns else columns_x
-        self.row_tops, self.row_ys = self._position_rows()
-        self.boxes = [self._bounding_box(number) for number in range(len(diagram.rows))]
-        longest = max((sum(text_width(text) for text, _ in line) for note in self.notes for line in note), default=0)
-        return DiagramLayout(
-            width=notes_x + SMALL_CHAR_PX * longest + MARGIN if longest else notes_x - GAP + (0 if columns else MARGIN),
-            spacing=self.spacing,
-            bracket_width=bracket,
-            notes_x=notes_x,
-            lane_xs=self.lane_xs,
-            column_xs=columns,
-            column_edges=(columns_x, edge),
-            row_tops=self.row_tops,
-            row_ys=self.row_ys,
-            notes=tuple(map(tuple, self.notes)),
-            paths=tuple(map(self._route_arrow, diagram.arrows, self.stub_indices)),
-        )
+        by_row: dict[int, list[int]] = {}
+        for index, arrow in enumerate(diagram.arrows):
+            by_row.setdefault((arrow.start or 0) if arrow.end is None else arrow.end, []).append(index)
+        tops, rows = [0.0], []
+        for number in range(len(diagram.rows)):
+            self.shapes, self.free = [], [tops[-1] + ROW_PADDING] * len(self.widths)
+            self._place_row(number, by_row.get(number, []))
+            rows.append(self.shapes)
+            tops.append(max(*self.free, self.row_ys[-1] + HALF_LINE + LABEL_SPACING) + ROW_PADDING - LABEL_SPACING)
+        names = [paragraph(lane.name, self._room(gap), "head") for gap, lane in enumerate(diagram.lanes)]
+        for gap, name in enumerate(names):
+            self.used[gap] = max(self.used[gap], name.width)
+        return DiagramLayout(self.width, self.lane_xs, names, tops, self.row_ys, rows, self.arrows)
 
-    # -- measurements
+    def _room(self, gap: int) -> float:
+        # The extra half pixel keeps rounding errors from wrapping the label that determined the width.
+        return self.widths[gap] + 0.5
 
-    def _note_lines(self, number: int) -> list[SpanLine]:
-        """Return the note for a row: the details that its box, arrows and tracked variables do not show."""
-        diagram, row = self.diagram, self.diagram.rows[number]
-        tracked = {column.variable for column in (*diagram.columns, *diagram.flag)}
-        tracked |= {lane.variable.variable for lane in diagram.lanes if lane.variable is not None}
-        entries: list[list[TextSpan]] = []
-        if row.short_call != row.action and row.action == step_label(row):
-            entries.append([(row.call, "plain")])
-        truncated = {arrow.full_text for arrow in self.outgoing.get(number, ()) if "…" in "".join(label_lines(arrow))}
-        entries += [[(f"sends {message}", "quiet")] for message in row.sent if message in truncated]
-        entries += [change_spans(change) for change in row.changes if change.variable not in tracked]
-        if number or diagram.shows_initial_state:
-            entries += [variable_spans(line) for name, lines in row.state if name not in tracked for line in lines]
-        lines = [line for spans in entries for line in wrap_spans(spans, MAX_NOTE_CHARS)]
-        if len(lines) > MAX_NOTE_LINES:
-            return [*lines[: MAX_NOTE_LINES - 1], ((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
-        return lines
+    def _put(self, gap: int, block: Block, top: float = 0, *, indent: float = 0, align_right: bool = False) -> float:
+        """Add a label to a gap, at `top` or else as high as there is room, and return the height of its top."""
+        top = max(top, self.free[gap])
+        if block.height:
+            x = self.widths[gap] - block.width - indent if align_right else indent
+            self.shapes += block.at(self.lefts[gap] + x, top)
+            self.free[gap] = top + block.height + LABEL_SPACING
+            self.used[gap] = max(self.used[gap], block.width + indent)
+        return top
 
-    def _label_extent(self, arrow: MessageArrow) -> tuple[int, float]:
-        """Return an arrow label's side of the lifeline (-1 left, 1 right) and how far it extends, in pixels."""
-        label = label_width(arrow)
-        side = self._arrow_side(arrow)
-        if arrow.end is None:
-            return side, STUB_LENGTH + 6 + label
-        if arrow.status == "lost":
-            return side, self.spacing / 2 + 10 + label if arrow.target is None else 0
-        if arrow.source == arrow.target:
-            return side, self._self_loop_offset(arrow) + 8 + label
-        return side, self._half_width(arrow.end) + label + LABEL_PADDING + self._source_clearance(arrow)
+    def _reserve_line(self, first: int, second: int, y: float) -> None:
+        """Keep later labels below a horizontal line between two lanes."""
+        for gap in range(min(first, second), max(first, second)):
+            self.free[gap] = max(self.free[gap], y + 5)
 
-    def _arrow_side(self, arrow: MessageArrow) -> int:
-        """Return the side (-1 left, 1 right) on which an arrow meets its receiver or, if undelivered, its sender."""
-        base, other = arrow.target, arrow.source
-        if arrow.end is None or arrow.status == "lost":
-            base, other = arrow.source, arrow.target
-            if other is None or other == base:
-                return -1 if base == len(self.diagram.lanes) - 1 and base else 1
-        elif base == other:
-            return -1 if arrow.status == "kept" else 1
-        return 1 if other is not None and base is not None and other > base else -1
+    def _place_row(self, number: int, indices: Sequence[int]) -> None:
+        row, arrows = self.diagram.rows[number], self.diagram.arrows
+        incoming = [index for index in indices if arrows[index].end is not None and not is_stub(arrows[index])]
+        heights = [self._place_arrival(index) for index in incoming]
+        y = self._place_step(row, heights) if number else self.free[0] + HALF_LINE
+        self.row_ys.append(y)
+        for index, height in zip(incoming, heights, strict=True):
+            self._connect(index, height)
+        self.shapes.append(Text("soft", self.number_x, y - 7, row.label))
+        self._place_state(number, y)
+        self._put(self.notes_gap, note_label(self.diagram, number, max(self._room(-1), MIN_WRAP)), y - 7)
+        for index in indices:
+            if is_stub(arrows[index]):
+                self._place_stub(index, y)
+            elif arrows[index].end is None:
+                self._connect(index, self._place_arrival(index, y + HALF_LINE))
+        gap = row.lane or 0
+        for milestone in row.milestones:
+            self._put(gap, milestone_label(milestone, self._room(gap)), y - HALF_LINE)
 
-    def _half_width(self, row: int | None) -> float:
-        return self.half_widths[row] if row else 0.0
+    def _place_step(self, row: DiagramRow, arrivals: Sequence[float]) -> float:
+        """Place a step's mark, label and calls below the messages that arrive at it, and return its height."""
+        lane = row.lane or 0
+        label = step_label(row, self._room(lane)) if row.lane is not None or row.failure != "loss" else Block()
+        is_cut = row.lane is None and row.failure in ("partition", "heal")
+        writes = [other for other in row.writes if other != lane and not arrivals and row.lane is not None]
+        reached = [len(self.lane_xs) - 1] if is_cut else [*row.partners, *writes]
+        y = max(arrivals, default=self.free[lane] + HALF_LINE)
+        if reached and arrivals:
+            y = max(self.free) + HALF_LINE
+        if is_cut or any(other > lane for other in reached):
+            y = max(y, self._put(lane, label) + label.height + 3)
+        else:
+            self._put(lane, label, y - 7)
+        x = self.lane_xs[lane]
+        for other in reached:
+            self._reserve_line(lane, other, y)
+            end = self.lane_xs[other] + (REACH if other < lane else -REACH)
+            if is_cut:
+                self.shapes.append(Stroke("cut", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}"))
+            elif other in row.partners:
+                self.shapes += straight_arrow("call", x, end, y)
+            else:
+                self.shapes.append(Stroke("link", x, y, f"h{end - x:.0f}"))
+        if row.lane is not None:
+            top = min(arrivals, default=y)
+            self.shapes.append(Rect(f"mark {row.highlight}", x - 5, top - 5, 10, y - top + 10, 5))
+        return y
 
-    def _self_loop_offset(self, arrow: MessageArrow) -> float:
-        """Return how far a self-message swings out from its lane. Consecutive ones are staggered."""
-        widest = self._max_half_width(arrow.source, range(arrow.start or 0, (arrow.end or 0) + 1))
-        return widest + LABEL_PADDING + 8 * ((arrow.start or 0) % 2)
+    def _place_state(self, number: int, y: float) -> None:
+        """Place each lane's changed values or, in the last row, all values at a common height."""
+        is_last = number == len(self.diagram.rows) - 1
+        top = max(self.free) if is_last else y - HALF_LINE
+        for lane, values in enumerate(self.diagram.rows[number].lane_values):
+            shown = [value for value in values if is_last or value.is_changed]
+            if shown:
+                self._put(lane, state_label(shown, self.diagram.lanes[lane].name, self._room(lane)), top)
 
-    def _source_clearance(self, arrow: MessageArrow) -> float:
-        """Return the pixel offset at which an arrow clears the sender's later step boxes, or 0 if there are none."""
-        widest = self._max_half_width(arrow.source, range((arrow.start or 0) + 1, arrow.end or 0))
-        return widest + 8 if widest else 0.0
+    def _place_arrival(self, index: int, top: float = 0) -> float:
+        """Place the label of a message that reaches a lane, and return the height of the line below the label."""
+        arrow = self.diagram.arrows[index]
+        gap, home, target = label_gap(arrow), home_lane(arrow), arrow.target or 0
+        crossed = range(min(home, target), max(home, target, gap + 1))
+        label = message_label(arrow, self._room(gap))
+        y = max(top, *(self.free[other] for other in crossed)) + label.height + 3
+        self._put(gap, label, y - label.height - 3, align_right=gap < target)
+        self._reserve_line(crossed.start, crossed.stop if home != target or arrow.source is None else home, y)
+        return y
 
-    def _max_half_width(self, lane: int | None, rows: range) -> float:
-        """Return half the width of the widest box on `lane` within `rows`, or 0 if there is none."""
-        if len(rows) > MAX_ROUTED_ROWS:
-            return self.lane_half_widths[lane]
-        return max([self._half_width(row) for row in rows if self.diagram.rows[row].lane == lane], default=0.0)
-
-    @cached_property
-    def lane_half_widths(self) -> dict[int | None, float]:
-        """Half the width of the widest box on each lane."""
-        widths = dict.fromkeys((None, *range(len(self.diagram.lanes))), 0.0)
-        for row, half in zip(self.diagram.rows, self.half_widths, strict=True):
-            widths[row.lane] = max(widths[row.lane], half)
-        return widths
-
-    def _lane_spacing(self, node_lanes: Sequence[int]) -> float:
-        """Return the distance between adjacent node lanes that fits all names, boxes and arrow labels."""
-        self.spacing = 0.0
-        needed = [124.0, *(text_width(self.diagram.lanes[lane].name) * CHAR_PX + 24 for lane in node_lanes)]
-        needed += [self._label_extent(arrow)[1] + 14 for arrow in self.diagram.arrows]
-        widest = [
-            max([self._half_width(number) for number, row in self._rows_on_lane(lane)], default=22.0)
-            for lane in node_lanes
-        ]
-        return max([*needed, *(left + right + 24 for left, right in itertools.pairwise(widest))])
-
-    def _rows_on_lane(self, lane: int) -> list[tuple[int, DiagramRow]]:
-        return [(number, row) for number, row in enumerate(self.diagram.rows) if row.lane == lane]
-
-    def _variable_lane_width(self, lane: int) -> float:
-        texts = [badge_text(self.diagram, lane, row) for row in range(len(self.diagram.rows))]
-        return max(text_width(self.diagram.lanes[lane].name) * CHAR_PX, *map(badge_width, texts))
-
-    def _overhang(self, lane: int, side: int) -> float:
-        """Return how far the diagram extends beyond its first or last node lane."""
-        diagram = self.diagram
-        pills = [box_width(row) / 2 for row in diagram.rows if row.lane is None and len(diagram.lanes) == 1]
-        boxes = [box_width(row) / 2 for _, row in self._rows_on_lane(lane)]
-        extents = []
-        for arrow in diagram.arrows:
-            label_lane = arrow.source if arrow.end is None or arrow.status == "lost" else arrow.target
-            if label_lane == lane and self._arrow_side(arrow) == side:
-                extents.append(self._label_extent(arrow)[1])
-        return max([44.0, text_width(diagram.lanes[lane].name) * CHAR_PX / 2 + 4, *pills, *boxes, *extents])
-
-    def _position_rows(self) -> tuple[tuple[float, ...], tuple[float, ...]]:
-        """Return the row boundaries and the y coordinate of each row's step."""
-        tops, centers = [0.0], []
-        for number, note in enumerate(self.notes):
-            arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
-            label_rows = 0 if arrow is None or arrow.status == "lost" else len(label_lines(arrow))
-            height = box_height(self.diagram.rows[number])
-            center = tops[-1] + max((ROW_HEIGHT + height - BOX_HEIGHT) / 2, 12 + SMALL_LINE_HEIGHT * label_rows)
-            below = height / 2 + 8 + SMALL_LINE_HEIGHT * self.stub_counts.get(number, 0)
-            centers.append(center)
-            tops.append(center + max(below, LINE_HEIGHT * (len(note) - 1) + 14))
-        return tuple(tops), tuple(centers)
-
-    # -- arrows
-
-    def _route_arrow(self, arrow: MessageArrow, stub_index: int) -> ArrowPath:
-        side, label = self._arrow_side(arrow), label_lines(arrow)
-        anchor = "start" if side > 0 else "end"
-        start = self.row_ys[arrow.start or 0]
-        if arrow.end is None:
-            bottom = start + box_height(self.diagram.rows[arrow.start or 0]) / 2
-            x, y = self.lane_xs[arrow.source or 0], bottom + 10 + SMALL_LINE_HEIGHT * stub_index
-            tip = x + side * STUB_LENGTH
-            return ArrowPath(((x, y), (tip, y)), label, (tip + side * 6, y + 4), anchor)
-        end = self.row_ys[arrow.end]
-        if arrow.status == "lost":
-            return self._route_lost_arrow(arrow, side, start, end)
-        x, half = self.lane_xs[arrow.target or 0], self._half_width(arrow.end)
-        label_y = end - 6 - SMALL_LINE_HEIGHT * (len(label) - 1)
-        open_start = arrow.start is None
-        edge = x + side * half
+    def _connect(self, index: int, y: float) -> None:
+        """Draw the arrow of a message that reaches its target lane at height `y`."""
+        arrow = self.diagram.arrows[index]
+        target = arrow.target or 0
+        direction = 1 if target > home_lane(arrow) else -1
+        end = self.lane_xs[target] - direction * REACH
         if arrow.source is None:
-            start_x = edge + side * (label_width(arrow) + LABEL_PADDING)
-            return ArrowPath(((start_x, end), (edge, end)), label, (edge + side * 10, label_y), anchor, open_start)
-        if arrow.source == arrow.target:
-            loop_x = x + side * self._self_loop_offset(arrow)
-            leave = start if open_start else start + 5
-            points = ((x + side * self._half_width(arrow.start), leave), (loop_x, leave), (loop_x, end), (edge, end))
-            return ArrowPath(points, label, (loop_x + side * 6, label_y), anchor, open_start)
-        source = self.lane_xs[arrow.source]
-        bend = x + side * min(half + label_width(arrow) + LABEL_PADDING, abs(source - x) - 12)
-        route = [(source, start if open_start else start + BOX_HEIGHT / 2)]
-        clearance = self._source_clearance(arrow)
-        if clearance:
-            route.append((source - side * clearance, self.row_tops[(arrow.start or 0) + 1] + 4))
-        first = (arrow.start or 0) + 1
-        boxes = (
-            [box for box in self.boxes[first : arrow.end] if box is not None]
-            if arrow.end - first <= MAX_ROUTED_ROWS
-            else []
-        )
-        # Vary the margin so that arrows that pass the same corner stay distinguishable.
-        route += route_around(route[-1], (bend, end), boxes, margin=3.0 + 3 * (arrow.end % 3))
-        return ArrowPath((*route, (bend, end), (edge, end)), label, (edge + side * 10, label_y), anchor, open_start)
+            start = self.lefts[target] + min(self.widths[target], MIN_LABEL_WIDTH)
+            self.arrows[index] = [*straight_arrow(arrow.status, start, end, y), open_start(start, y)]
+        else:
+            self._draw_wire(index, end, y, direction)
 
-    def _bounding_box(self, number: int) -> BoundingBox | None:
-        """Return the bounds of a row's box and the label of its incoming message, or None if it has no box."""
-        lane, half, y = self.diagram.rows[number].lane, self._half_width(number), self.row_ys[number]
-        if lane is None or self.diagram.lanes[lane].variable is not None:
-            return None
-        height = box_height(self.diagram.rows[number])
-        left, top, right = self.lane_xs[lane] - half, y - height / 2, self.lane_xs[lane] + half
-        arrow = next(iter(self.diagram.incoming_arrows.get(number, ())), None)
-        if arrow is not None and arrow.status != "lost" and arrow.source != arrow.target:
-            top = min(top, y - 6 - SMALL_LINE_HEIGHT * len(label_lines(arrow)))
-            width = label_width(arrow) + 10
-            left, right = (left, right + width) if self._arrow_side(arrow) > 0 else (left - width, right)
-        return left, top, right, y + height / 2
+    def _place_stub(self, index: int, step_y: float) -> None:
+        """Place a message that reaches no lane: a short arrow toward its addressee, followed by its label."""
+        arrow = self.diagram.arrows[index]
+        gap, side = label_gap(arrow), departure_side(arrow)
+        label = message_label(arrow, self._room(gap) - STUB_WIDTH, self._addressee(arrow))
+        top = step_y + HALF_LINE if arrow.end is None else step_y - 7
+        y = self._put(gap, label, top, indent=STUB_WIDTH, align_right=side < 0) + 7
+        edge = self.lefts[gap] + (self.widths[gap] if side < 0 else 0)
+        self._draw_wire(index, edge + side * STUB_LENGTH, y, side)
 
-    def _route_lost_arrow(self, arrow: MessageArrow, side: int, start: float, end: float) -> ArrowPath:
-        """Return the path of a dropped message, which ends halfway to its target."""
-        source = self.lane_xs[arrow.source or 0]
-        target = source + side * self.spacing * 0.8 if arrow.target is None else self.lane_xs[arrow.target]
-        x = (source + target) / 2
-        origin = (source, start + BOX_HEIGHT / 2 if arrow.start else start)
-        anchor = "start" if side > 0 else "end"
-        return ArrowPath((origin, (x, end)), label_lines(arrow), (x + side * 10, end + 4), anchor, arrow.start is None)
+    def _addressee(self, arrow: MessageArrow) -> str:
+        return "" if arrow.target is None else self.diagram.lanes[arrow.target].name
 
-
-def _position_columns(columns: Sequence[TrackedVariable], edge: float) -> tuple[tuple[float, ...], float]:
-    """Return the centers of adjacent columns that start at `edge`, and the right edge of the last one."""
-    centers = []
-    for column in columns:
-        width = column.width * CHAR_PX + 24
-        centers.append(edge + width / 2)
-        edge += width
-    return tuple(centers), edge
+    def _draw_wire(self, index: int, end_x: float, end_y: float, direction: int) -> None:
+        arrow = self.diagram.arrows[index]
+        x, y = self.lane_xs[home_lane(arrow)], self.row_ys[arrow.start or 0]
+        self.arrows[index] = [
+            descending_wire(x, y, self.tracks.offset(arrow), end_x, end_y),
+            arrowhead(arrow.status, end_x, end_y, direction),
+            *([open_start(x, y)] if arrow.start is None else []),
+        ]

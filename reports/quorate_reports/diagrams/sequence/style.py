@@ -2,41 +2,50 @@
 
 from __future__ import annotations
 
-from quorate_reports.diagrams.palette import DARK, FONT, LIGHT, MONO_FONT, Palette, blend
-
-ALPHA = 0.09
-"""The opacity of the colored band behind a highlighted row."""
+from quorate_reports.diagrams.palette import DARK, FONT, LIGHT, MONO_FONT, SHADES, Palette, blend
 
 BASE_CSS = f"""
-.q text {{ font: 13px {MONO_FONT}; white-space: pre; }}
+.q text {{ font: 12px {MONO_FONT}; white-space: pre; }}
 .q .sans {{ font-family: {FONT}; }} .q .claim {{ font-size: 17px; font-weight: 600; }} .q .doc {{ font-size: 14px; }}
-.q .small {{ font-size: 12px; }} .q .head, .q .new {{ font-weight: 600; }}
-.q path {{ fill: none; }} .q .box, .q .chip, .q .wire, .q .cut {{ stroke-width: 1.3; }}
-.q .halo {{ stroke-width: 4px; stroke-linejoin: round; paint-order: stroke; }}
-.q .box.bad, .q .box.good, .q .box.here, .q .loop, .q .cross, .q .apart {{ stroke-width: 2; }}
-.q .band {{ fill-opacity: {ALPHA}; }}
-.q .down {{ stroke-dasharray: 1 6; }} .q .apart {{ stroke-dasharray: 7 4; }} .q .cut {{ stroke-dasharray: 4 4; }}
-.q .guess {{ stroke-dasharray: 4 3; }}
-.q .again .wire, .q .in-flight .wire {{ stroke-dasharray: 5 3; }} .q .kept .wire {{ stroke-dasharray: 2 3; }}
+.q .head, .q .new, .q .step, .q .inverse, .q .fate {{ font-weight: 600; }}
+.q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
+.q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
+.q .band {{ fill-opacity: 0.09; }}
+.q .down, .q .link {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
+.q .guess, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
+.q .again .wire, .q .wire.again, .q .kept .wire, .q .wire.kept {{ stroke-dasharray: 9 3 2 3; }}
+.q .read .wire, .q .wire.read {{ stroke-dasharray: 1.5 2.5; }}
 """
+
+
+def _shade_css(p: Palette) -> str:
+    """Return the colors of lanes, of enum members' names and of cells. Cells take the shades in reverse order, so that
+    they rarely have the color of their lane."""
+    return "".join(
+        f".q .life.shade{n} {{ fill: {blend(p.ground, color, 0.9 if n else 0.4)}; }} "
+        f".q .member.shade{n} {{ fill: {blend(p.ground, color, 0.3)}; stroke: {color}; }} "
+        f".q .cell.shade{n} {{ fill: {blend(p.ground, SHADES[-1 - n], 0.35)}; }}\n"
+        for n, color in enumerate(SHADES)
+    )
 
 
 def _theme_css(p: Palette) -> str:
     return f"""
-.q text {{ fill: {p.text}; }} .q .ground {{ fill: {p.ground}; }} .q .halo {{ stroke: {p.ground}; }}
-.q .on-bad {{ stroke: {blend(p.ground, p.bad, ALPHA)}; }} .q .on-good {{ stroke: {blend(p.ground, p.good, ALPHA)}; }}
-.q .soft, .q .old, .q .quiet, .q .place {{ fill: {p.soft}; }} .q .tint {{ fill: {p.tint}; }}
-.q .life {{ stroke: {p.line}; }} .q .box {{ fill: {p.node_fill}; stroke: {p.node}; }}
-.q .chip, .q .box.other {{ fill: {p.shared_fill}; stroke: {p.shared}; }} .q .link {{ stroke: {p.node}; }}
-.q .flag {{ fill: {p.node_fill}; stroke: {p.node}; }} .q .open {{ fill: {p.ground}; stroke: {p.node}; }}
-.q .dot, .q .tip {{ fill: {p.node}; }} .q .wire {{ stroke: {p.node}; }}
-.q .box.fault {{ fill: {p.warn_fill}; stroke: {p.warn}; }} .q .apart, .q .cut {{ stroke: {p.warn}; }}
-.q .box.bad {{ fill: {p.bad_fill}; stroke: {p.bad}; }} .q .box.good {{ fill: {p.good_fill}; stroke: {p.good}; }}
-.q .band.bad, .q text.bad, .q tspan.bad, .q .bad .new.value {{ fill: {p.bad}; }}
-.q .band.here {{ fill: {p.node}; }}
-.q .band.good, .q text.good, .q tspan.good, .q .good .new.value {{ fill: {p.good}; }}
-.q .loop, .q .cross, .q .lost .wire {{ stroke: {p.bad}; }}
-"""
+.q text {{ fill: {p.text}; }} .q .ground {{ fill: {p.ground}; }} .q .inverse {{ fill: {p.ground}; }}
+.q .soft, .q .old, .q .quiet, .q .place {{ fill: {p.soft}; }} .q .message, .q .fate {{ fill: {p.node}; }}
+.q .life {{ fill: {p.line}; }} .q .down {{ fill: {p.ground}; stroke: {p.soft}; }}
+.q .mark {{ fill: {p.text}; stroke: {p.ground}; }} .q .badge {{ fill: {p.shared_fill}; stroke: {p.line}; }}
+.q .cell {{ stroke: {p.text}; }} .q .dot {{ fill: {p.text}; stroke: {p.text}; }} .q .link {{ stroke: {p.shared}; }}
+.q .wire {{ stroke: {p.node}; }} .q .tip {{ fill: {p.node}; stroke: {p.node}; }} .q .hollow {{ fill: {p.ground}; }}
+.q .box {{ fill: {p.ground}; stroke: {p.soft}; }} .q .box.fault {{ fill: {p.warn_fill}; stroke: {p.warn}; }}
+.q .apart, .q .cut, .q .stop, .q .ignored .wire, .q .wire.ignored {{ stroke: {p.warn}; }}
+.q .fate.ignored, .q .stop {{ fill: {p.warn}; }}
+.q .milestone, .q .band.reached {{ fill: {p.milestone}; }} .q .band.here, .q .mark.here {{ fill: {p.node}; }}
+.q .band.bad, .q text.bad, .q .mark.bad, .q .blamed, .q .fate.lost {{ fill: {p.bad}; }}
+.q .band.good, .q text.good, .q .mark.good, .q.witness .blamed {{ fill: {p.good}; }}
+.q .frame {{ fill: {p.bad_fill}; stroke: {p.bad}; }} .q.witness .frame {{ fill: {p.good_fill}; stroke: {p.good}; }}
+.q .loop, .q .cross, .q .lost .wire, .q .wire.lost {{ stroke: {p.bad}; }}
+{_shade_css(p)}"""
 
 
 DIAGRAM_CSS = f"{BASE_CSS}{_theme_css(LIGHT)}@media (prefers-color-scheme: dark) {{{_theme_css(DARK)}}}\n"

@@ -1,0 +1,74 @@
+"""The legend of a sequence diagram, which explains only the colors and marks that the diagram uses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from quorate_reports.diagrams.sequence.arrow_routing import straight_arrow
+from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
+from quorate_reports.diagrams.sequence.lane_state import Cell
+from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Block, Rect, Shape, Stroke, flow, paragraph
+
+ARROW_MEANINGS = {
+    "received": "delivered",
+    "again": "delivered again",
+    "kept": "requeued",
+    "read": "read by a guard",
+    "ignored": "delivered, but ignored",
+    "lost": "lost",
+    "in flight": "still in flight",
+}
+SAMPLE_WIDTH = 30
+
+
+def legend(diagram: SequenceDiagram, width: float) -> Block:
+    """Return the legend, wrapped to `width` pixels."""
+    marks = (flow([sample, paragraph(text, width - 80, "soft")], width) for sample, text in _marks(diagram))
+    return flow([*_lane_colors(diagram, width), *marks], width, 20)
+
+
+def _lane_colors(diagram: SequenceDiagram, width: float) -> Iterator[Block]:
+    """Yield, for each enum that colors a lane, its name and the colors of the members that occur."""
+    members: dict[str, dict[str, str]] = {}
+    for row in diagram.rows:
+        for value in (value for values in row.lane_values for value in values if value.kind == "enum"):
+            members.setdefault(value.variable, {})[value.text] = shade_class(value)
+    for variable, shades in members.items():
+        entries = [
+            flow([_swatch(f"life {shade}"), paragraph(text, width - 20)], width, 4) for text, shade in shades.items()
+        ]
+        yield flow([paragraph(f"{variable}:", width, "soft"), *entries], width, 10)
+
+
+def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
+    """Yield a sample and the meaning of each mark that the diagram uses."""
+    rows = diagram.rows
+    values = [value for row in rows for values in row.lane_values for value in values]
+    if any(row.partners for row in rows):
+        yield _line(straight_arrow("call", 0, SAMPLE_WIDTH, 7)), "call"
+    statuses = {arrow.status for arrow in diagram.arrows}
+    for status, meaning in ARROW_MEANINGS.items():
+        if status in statuses:
+            wire, head = straight_arrow(status, 0, SAMPLE_WIDTH, 7)
+            yield _line([wire._replace(css=f"wire {status.replace(' ', '-')}"), head]), meaning
+    if any(value.kind == "node_set" and value.cells for value in values):
+        dots = [node_dot(Cell("", 0, is_filled, False)) for is_filled in (True, False)]
+        yield flow(dots, 2 * SAMPLE_WIDTH, 0), "in the set or not, one dot per node"
+    for kind, meaning in (("down", "crashed"), ("apart", "partitioned")):
+        if any(outage.kind == kind for outage in diagram.outages):
+            yield Block(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning
+    if any(row.is_guess for row in rows):
+        yield _swatch("box guess"), "inferred, not reported"
+    if any(row.lane is not None and set(row.writes) - {row.lane} for row in rows) and not diagram.arrows:
+        yield _line([Stroke("link", 0, 7, f"h{SAMPLE_WIDTH}")]), "writes"
+    if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
+        yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
+
+
+def _line(shapes: Sequence[Shape]) -> Block:
+    return Block(SAMPLE_WIDTH, LINE_HEIGHT, tuple(shapes))
+
+
+def _swatch(css: str) -> Block:
+    return Block(12, LINE_HEIGHT, (Rect(css, 0, 1, 12, 12, 3),))
