@@ -22,7 +22,9 @@ from quorate_reports.diagrams.text_spans import change_spans, variable_spans, wr
 from quorate_reports.text.columns import text_width
 
 MAX_NOTE_LINES = 8
-STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost", "ignored": "ignored"}
+MAX_FIELD_CHARS = 48
+"""A message with longer fields shows only those that distinguish it from the other messages."""
+STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
 DOT_SIZE = 10
 
 
@@ -38,11 +40,12 @@ def step_label(row: DiagramRow, width: float) -> Block:
 
 def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Block:
     """Return a message's type and fields, and what became of it unless it was simply delivered."""
+    fields = arrow.fields if text_width(arrow.fields) <= MAX_FIELD_CHARS else arrow.short_fields
     parts = [
-        paragraph(STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
         paragraph(arrow.tag, width, "message"),
         paragraph(f"to {addressee}" if addressee else "", width, "message"),
-        paragraph(arrow.fields, width, "soft"),
+        paragraph(fields if fields == arrow.fields else f"{fields}, …".removeprefix(", "), width, "soft"),
+        paragraph(arrow.outcome or STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
     ]
     return flow(parts, width, CHAR_PX, 0)
 

@@ -172,8 +172,11 @@ class _LayoutPass:
             end = self.lane_xs[other] + (REACH if other < lane else -REACH)
             if is_cut:
                 self.shapes.append(Stroke("cut", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}"))
-            elif other in row.partners:
+            elif other == row.callee:
                 self.shapes += straight_arrow("call", x, end, y)
+            elif other in row.partners:
+                ring = Rect("dot hollow", self.lane_xs[other] - 4, y - 4, 8, 8, 4)
+                self.shapes += [Stroke("wire", x, y, f"h{end - x:.0f}"), ring]
             else:
                 self.shapes.append(Stroke("link", x, y, f"h{end - x:.0f}"))
         if row.lane is not None:

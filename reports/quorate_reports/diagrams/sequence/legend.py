@@ -45,7 +45,7 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
     """Yield a sample and the meaning of each mark that the diagram uses."""
     rows = diagram.rows
     values = [value for row in rows for values in row.lane_values for value in values]
-    if any(row.partners for row in rows):
+    if any(row.callee is not None for row in rows):
         yield _line(straight_arrow("call", 0, SAMPLE_WIDTH, 7)), "call"
     statuses = {arrow.status for arrow in diagram.arrows}
     for status, meaning in ARROW_MEANINGS.items():
