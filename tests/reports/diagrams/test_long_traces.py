@@ -10,7 +10,6 @@ from quorate.data.trace import StepData, Trace
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.rerun import rerun
-from quorate_reports.diagrams.sequence import layout
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
@@ -112,8 +111,7 @@ def runs():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("way", WAYS)
-def test_rendering_cost_is_linear_in_trace_length(runs, way, monkeypatch):
-    monkeypatch.setattr(layout, "MAX_ROUTED_ROWS", 20)
+def test_rendering_cost_is_linear_in_trace_length(runs, way):
     cost, doubled_cost = (lines(WAYS[way], run) for run in runs)
     assert cost > LENGTH
     assert doubled_cost < 2.2 * cost

@@ -3,7 +3,6 @@
 import re
 import xml.etree.ElementTree as ET
 from dataclasses import replace
-from itertools import pairwise
 
 import pytest
 from hypothesis import given
@@ -11,15 +10,13 @@ from hypothesis import strategies as st
 
 from quorate.data.trace import Fault, StepData, Trace
 from quorate_reports.cli.save_trace import save_traces
-from quorate_reports.diagrams.sequence.arrow_routing import intersects_box, route_around
 from quorate_reports.diagrams.sequence.diagram import MAX_NODE_LANES, build_diagram
-from quorate_reports.diagrams.sequence.labels import CHAR_PX, SMALL_CHAR_PX
-from quorate_reports.diagrams.sequence.layout import compute_layout
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.message_matching import match_messages
-from quorate_reports.diagrams.sequence.svg import DOC_CHAR_PX, TITLE_CHAR_PX, sequence_to_svg
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence
 from quorate_reports.text.console import TextPage
+from tests.reports.diagrams.svg_geometry import layout_faults
 
 SVG = "{http://www.w3.org/2000/svg}"
 NASTY = ["a;b", "a#b", "end", '"q"', "<b>x</b>", "%%c", "wrap:y", "x\ny", "->>", "]]>", "\x00\x1b", "漢字" * 9, ""]
@@ -220,7 +217,7 @@ def test_property_variables_get_columns_and_shared_variables_get_lanes():
     # A per-node flag is tracked only for the nodes on which it changes.
     assert [list(flag.value_runs()) for flag in diagram.flag] == [[(0, 1, "False"), (1, 2, "True"), (2, 3, "False")]]
     # The diagram shows every change, so no side notes remain.
-    assert compute_layout(diagram).notes == ((), (), ())
+    assert [row.changes for row in diagram.rows] == [(), (), ()]
 
 
 def test_only_changing_map_entries_get_columns():
@@ -235,7 +232,7 @@ def test_value_too_wide_for_column_becomes_side_note():
     trace = queue(("OPEN", (False, False), 0), ("O" * 80, (False, False), 0), reads=("job",))
     diagram = build_diagram(trace)
     assert diagram.columns == ()
-    assert "".join(text for text, _ in compute_layout(diagram).notes[1][0]).startswith("job: OPEN → ")
+    assert "job: OPEN → " in "".join(drawn(trace).itertext())
 
 
 def test_network_changes_shown_by_arrows_are_not_listed(post):
@@ -353,69 +350,21 @@ def place(text):
 def test_svg_marks_the_violation_and_the_loop(post, closed):
     root = drawn(post)
     assert len(root.findall(f".//{SVG}rect[@class='band bad']")) == 1
-    assert len(root.findall(f".//{SVG}rect[@class='box bad']")) == 1
+    assert len(root.findall(f".//{SVG}rect[@class='mark bad']")) == 1
     assert root.findall(f".//{SVG}path[@class='loop']") == []
     assert len(drawn(closed).findall(f".//{SVG}path[@class='loop']")) == 1
 
 
 def test_svg_marks_crashed_and_partitioned_nodes(troubled):
-    styles = [path.get("class") for path in drawn(troubled).findall(f".//{SVG}path") if "life" in path.get("class")]
+    styles = [rect.get("class") for rect in drawn(troubled).findall(f".//{SVG}rect")]
     # Node c is down from step 2 to 7, which hides its partition; node a is partitioned from step 4 to 6.
     assert styles.count("life apart") == 1
     assert styles.count("life down") >= 1
 
 
-def boxes(root):
-    """Yield (left, right, y, text) for each unrotated text element of an SVG diagram."""
-    lanes = root.find(f"{SVG}g[@transform]")
-    below = float(lanes.get("transform").removesuffix(")").split()[1])
-    inside = {*lanes.iter(f"{SVG}text")}
-    for text in root.iter(f"{SVG}text"):
-        look = text.get("class", "").split()
-        if "transform" in text.attrib:
-            continue
-        character = (
-            TITLE_CHAR_PX
-            if "claim" in look
-            else DOC_CHAR_PX
-            if "doc" in look
-            else SMALL_CHAR_PX
-            if "small" in look
-            else CHAR_PX
-        )
-        width = len("".join(text.itertext())) * character
-        start = {"middle": 0.5, "end": 1}.get(text.get("text-anchor"), 0)
-        left = float(text.get("x")) - start * width
-        yield left, left + width, float(text.get("y")) + below * (text in inside), "".join(text.itertext())
-
-
 @pytest.mark.parametrize("name", [*OWN, *OLD])
 def test_svg_labels_do_not_overlap_or_overflow(request, name):
-    root = drawn(request.getfixturevalue(name))
-    width, height = float(root.get("width")), float(root.get("height"))
-    labels = list(boxes(root))
-    assert len(labels) > 4
-    for left, right, y, text in labels:
-        assert left >= 0, text
-        assert right <= width + 1, text
-        assert y < height, text
-    for number, (left, right, y, text) in enumerate(labels):
-        for other_left, other_right, other_y, other in labels[:number]:
-            assert abs(y - other_y) >= 9 or right <= other_left + 1 or other_right <= left + 1, (text, other)
-
-
-coordinates = st.integers(0, 200)
-
-
-@given(coordinates, coordinates, st.integers(20, 180), st.integers(20, 180), st.integers(1, 15), st.integers(1, 15))
-def test_arrow_avoids_box_without_reversing(begin, end, x, y, half, height):
-    start, stop, box = (begin, 0), (end, 200), (x - half, y - height, x + half, y + height)
-    points = [start, *route_around(start, stop, [box]), stop]
-    bends = points[1:-1]
-    assert bool(bends) <= intersects_box(start, stop, box)
-    assert all(a[1] < b[1] and (a[0] <= b[0]) == (begin <= end) for a, b in pairwise(points))
-    # An arrow that bends must clear the box.
-    assert not bends or not any(intersects_box(a, b, box) for a, b in pairwise(points))
+    assert layout_faults(sequence_to_svg(build_diagram(request.getfixturevalue(name)))) == []
 
 
 # -- fuzzing
@@ -450,7 +399,9 @@ def hostile(draw):
 @given(hostile())
 def test_arbitrary_trace_renders_with_valid_escaping(trace):
     diagram = build_diagram(trace)
-    root = ET.fromstring(sequence_to_svg(diagram))
+    svg = sequence_to_svg(diagram)
+    assert layout_faults(svg) == []
+    root = ET.fromstring(svg)
     assert len(root.findall(f".//{SVG}g[@data-row]")) == len(diagram.rows)
     check_mermaid(sequence_to_mermaid(diagram).removesuffix("\n").split("\n"))
     assert "\x1b" not in sequence_to_text(diagram)

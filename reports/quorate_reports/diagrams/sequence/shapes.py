@@ -117,13 +117,16 @@ def framed(content: Block, css: str, padding: float = 5, radius: float = 4) -> B
     return Block(width, height, (Rect(css, 0, 0, width, height, radius), *content.at(padding, 2)))
 
 
-def wrap_text(text: str, columns: int) -> list[str]:
-    """Wrap `text` to `columns` display columns without dropping anything but the spaces at line breaks."""
+def wrap_text(text: str, columns: int, *, is_prose: bool = False) -> list[str]:
+    """Wrap `text` to `columns` display columns without dropping anything but the spaces at line breaks.
+
+    Unless the text `is_prose`, lines break after commas where possible.
+    """
     columns = max(columns, 2)
     if text_width(text) <= columns:
         return [text] if text else []
     lines = [""]
-    for piece in _unbreakable_pieces(text, columns):
+    for piece in _unbreakable_pieces(text, columns, int(is_prose)):
         if lines[-1] and text_width((lines[-1] + piece).rstrip()) > columns:
             lines.append("")
         lines[-1] += piece
@@ -134,7 +137,7 @@ _BREAKS = (r"(?<=, )|(?<= )(?=→|waits for)", r"(?<= )|(?<=\()(?!\))", r"(?<=[_
 """The positions at which a line may break, from the most to the least preferred."""
 
 
-def _unbreakable_pieces(text: str, columns: int, level: int = 0) -> Iterator[str]:
+def _unbreakable_pieces(text: str, columns: int, level: int) -> Iterator[str]:
     if level == len(_BREAKS) or text_width(text.rstrip()) <= columns:
         yield text
         return
