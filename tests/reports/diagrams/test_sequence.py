@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from tests.reports.diagrams.svg_geometry import layout_faults
 
 from quorate.data.trace import Fault, StepData, Trace
 from quorate_reports.cli.save_trace import save_traces
@@ -16,7 +17,6 @@ from quorate_reports.diagrams.sequence.message_matching import match_messages
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence
 from quorate_reports.text.console import TextPage
-from tests.reports.diagrams.svg_geometry import layout_faults
 
 SVG = "{http://www.w3.org/2000/svg}"
 NASTY = ["a;b", "a#b", "end", '"q"', "<b>x</b>", "%%c", "wrap:y", "x\ny", "->>", "]]>", "\x00\x1b", "漢字" * 9, ""]
@@ -356,7 +356,7 @@ def test_svg_marks_the_violation_and_the_loop(post, closed):
 
 
 def test_svg_marks_crashed_and_partitioned_nodes(troubled):
-    styles = [rect.get("class") for rect in drawn(troubled).findall(f".//{SVG}rect")]
+    styles = [rect.get("class") for rect in drawn(troubled).findall(f"{SVG}g/{SVG}rect")]
     # Node c is down from step 2 to 7, which hides its partition; node a is partitioned from step 4 to 6.
     assert styles.count("life apart") == 1
     assert styles.count("life down") >= 1

@@ -81,7 +81,7 @@ def descending_wire(x: float, y: float, offset: float, end_x: float, end_y: floa
     """Return the line from the step at (x, y) down the track at `offset`, and from there horizontally to the end."""
     run = end_x - x - offset
     slope = min(12, end_y - y)
-    radius = min(8, end_y - y - slope, abs(run) / 3)
+    radius = min(6, end_y - y - slope, abs(run) / 3)
     turn = radius if run > 0 else -radius
     descent = f"l{offset:.0f} {slope:.0f} v{end_y - y - slope - radius:.0f}"
     return Stroke("wire", x, y, f"{descent} q0 {radius:.0f} {turn:.0f} {radius:.0f} h{run - turn:.0f}")

@@ -105,7 +105,9 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
     entries = [change_spans(change) for change in row.changes]
     if number or diagram.shows_initial_state:
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
-    columns = int(width / CHAR_PX)
+    # Spans are wrapped by length, so allow for double-width characters.
+    has_wide_text = any(text_width(text) > len(text) for spans in entries for text, _ in spans)
+    columns = int(width / CHAR_PX) // (2 if has_wide_text else 1)
     lines = [line for spans in entries for line in wrap_spans(spans, columns)]
     if len(lines) > MAX_NOTE_LINES:
         lines[MAX_NOTE_LINES - 1 :] = [((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]

@@ -60,7 +60,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
             yield Block(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning
     if any(row.is_guess for row in rows):
         yield _swatch("box guess"), "inferred, not reported"
-    if any(row.lane is not None and set(row.writes) - {row.lane} for row in rows) and not diagram.arrows:
+    unprompted = (row for number, row in enumerate(rows) if number not in diagram.incoming_arrows)
+    if any(row.lane is not None and set(row.writes) - {row.lane} for row in unprompted):
         yield _line([Stroke("link", 0, 7, f"h{SAMPLE_WIDTH}")]), "writes"
     if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
