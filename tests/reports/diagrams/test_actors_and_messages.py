@@ -107,6 +107,7 @@ class RoundsThatOverflow(Model):
 def test_data_argument_is_no_actor_and_failing_step_stays_on_its_actor():
     trace = trace_of(RoundsThatOverflow(), "pay", "attempt 1", "attempt 1")
     assert lanes_of_steps(trace) == ["pay", "round 1", "round 1"]
+    assert lanes_of_steps(without_new_fields(trace)) == ["pay, attempt"] * 3
 
 
 @pytest.mark.parametrize(

@@ -190,10 +190,10 @@ def test_steps_are_assigned_to_node_or_variable_lanes(post, troubled):
     assert [row.lane for row in build_diagram(troubled).rows] == [None, 0, 2, None, None, None, None, 2, 1, 0, 1, 1, 0]
 
 
-def test_sender_without_node_goes_in_a_lane_named_after_its_action(post):
+def test_sender_without_node_goes_in_a_lane_named_after_the_actions(post):
     steps = [replace(step, node=None) if step.action == "write" else step for step in post.steps]
     diagram = build_diagram(replace(post, steps=tuple(steps)))
-    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "write", "count"]
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "write, stamp", "count"]
     assert [row.lane for row in diagram.rows] == [None, 3, 1, 2, 3, 1, 1]
 
 

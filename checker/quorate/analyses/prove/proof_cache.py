@@ -118,7 +118,7 @@ def _proof_from_json(data: dict[str, Any]) -> Proof:
 def _cti_from_json(data: dict[str, Any]) -> Induction:
     trace = data.pop("trace")
     steps = tuple(
-        StepData(**{key: tuple(value) if isinstance(value, list) else value for key, value in step.items()})
+        StepData(**step | {key: tuple(value) for key, value in step.items() if isinstance(value, list)})
         for step in trace.pop("steps")
     )
     names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden", "unhandled", "diagram_variables")}

@@ -64,11 +64,11 @@ def without_actor(arguments: Mapping[str, Data], actor: str) -> dict[str, Data]:
 
 
 def shared_lane_name(trace: Trace, steps: Sequence[StepData], taken: Sequence[str]) -> str:
-    """Return a name that is not `taken` for the lane of `steps`, which have neither a node nor an actor: their only
-    action, or else the model."""
-    actions = {step.action for step in steps}
-    only = actions.pop() if len(actions) == 1 else None
-    return next((name for name in (only, trace.model) if name and name not in taken), "environment")
+    """Return a name that is not `taken` for the lane of `steps`, which have neither a node nor an actor: their actions
+    if there are at most two, or else the model."""
+    actions = dict.fromkeys(step.action or "" for step in steps)
+    listed = ", ".join(actions) if len(actions) <= 2 and not any(step.title for step in steps) else ""
+    return next((name for name in (listed, trace.model) if name and name not in taken), "environment")
 
 
 def _infer_actors(trace: Trace) -> list[str]:

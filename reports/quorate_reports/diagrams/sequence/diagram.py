@@ -48,7 +48,7 @@ from quorate_reports.text.wording import (
 )
 
 MAX_NODE_LANES = 8
-"""With more nodes than this, only the nodes that take part in the trace get a lane."""
+"""With more nodes and other actors than this, only the nodes that take part in the trace get a lane."""
 STATE_LINE_CHARS = 60
 """A variable whose formatted value is longer than this is split into several lines."""
 
@@ -266,7 +266,8 @@ class _DiagramBuilder:
             for n in nodeless
             if _has_messages(self.steps[n]) or self.steps[n].read or not self._written_lanes(n, variables)
         ]
-        if steps := [self.steps[number] for number in unplaced if not self.steps[number].is_tick]:
+        if any(not self.steps[number].is_tick for number in unplaced):
+            steps = [self.steps[number] for number in nodeless if not self.steps[number].is_tick]
             name = shared_lane_name(self.trace, steps, [lane.name for lane in (*lanes, *variables)])
             lanes.append(Lane(printable(name), False))
         return [*lanes, *variables]
@@ -279,7 +280,7 @@ class _DiagramBuilder:
 
     def _visible_nodes(self) -> list[str]:
         """Return the nodes that get a lane: all of them or, if there are too many, those involved in the trace."""
-        if len(self.trace.lanes) <= MAX_NODE_LANES:
+        if len(self.trace.lanes) + len(actor_names(self.steps)) <= MAX_NODE_LANES:
             return list(self.trace.lanes)
         involved = {step.node for step in self.steps}
         for step in self.steps:
