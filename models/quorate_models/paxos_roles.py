@@ -82,7 +82,7 @@ class PaxosRoles(Model):
     learned = Map(Learner, Value | None, init=None)
     network = Network(Prepare, Promise, Accept, Accepted, Learned)
 
-    diagram_variables = ["number", "promises", "promised", "accepted", "learned"]
+    diagram_variables = ["phase", "number", "promises", "promised", "accepted", "learned"]
     properties = [
         agreement,
         validity,

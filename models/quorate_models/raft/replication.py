@@ -5,6 +5,7 @@ and 5.4). The second layer, built on `elections`.
 from __future__ import annotations
 
 from quorate import Bound, Int, Map, Message, Node, Param, Record, Seq, action, require, within
+from quorate_invariants.raft import log_matching, state_machine_safety
 from quorate_models.raft.elections import Elections
 
 
@@ -38,6 +39,11 @@ class Replication(Elections):
     # On leaders, for each server: the next index to send, and the highest index known to be replicated
     next_index = Map(Elections.Server, Map(Elections.Server, Int(1, max_log + 1)), init=1)
     match_index = Map(Elections.Server, Map(Elections.Server, Index), init=0)
+
+    diagram_variables = Elections.diagram_variables | {
+        log_matching: ["term", "role", "log"],
+        state_machine_safety: ["term", "role", "log", "commit_index"],
+    }
 
     # -- the leader
 
