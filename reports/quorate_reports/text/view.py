@@ -33,11 +33,6 @@ class StateView:
         """Return the view of all displayable variables of a trace."""
         return cls(tuple(map(trace.shown, range(len(trace.steps)))), clock=elapsed_ticks(trace))
 
-    def requested_variables(self, trace: Trace) -> list[str]:
-        """Return the variables and expressions that a diagram draws whether or not the property reads them."""
-        chosen = self.only or trace.diagram_variables
-        return [name for name in self.states[0] if name in chosen or name in self.pinned]
-
     def changes_at(self, number: int) -> tuple[Change, ...]:
         """Return step `number`'s changes to unpinned variables or, for a clock tick, the time and expired timers."""
         changes = diff_states(self.states[number - 1], self.states[number])

@@ -155,7 +155,7 @@ def test_text_and_mermaid_show_values_blame_and_milestones_without_color():
     steps = (*TRACE.steps[:2], replace(TRACE.steps[2], milestones=("entry 2 appended",)))
     diagram = build_diagram(replace(TRACE, steps=steps))
     for output in as_text(diagram), sequence_to_mermaid(diagram):
-        for expected in "LEADER", "term=0 ✗", "2✗]", "votes={s2}", "★ entry 2 appended":
+        for expected in "LEADER", "term=0 ✗", "2✗]", "votes={s2}", "◆ entry 2 appended":
             assert expected in output
 
 

@@ -207,31 +207,31 @@ def queue(*states, reads=("charges",)):
     return Trace("Queue", {}, "invariant", "charged_once", tuple(made), lanes=("w1", "w2"), reads=reads)
 
 
-def test_property_variables_get_columns_and_shared_variables_get_lanes():
+def test_shared_variables_get_lanes_and_a_per_node_flag_colors_the_nodes():
     trace = queue(("OPEN", (False, False), 0), ("TAKEN", (True, False), 0), ("TAKEN", (False, False), 1))
     diagram = build_diagram(trace)
-    assert [(column.name, column.values) for column in diagram.columns] == [("charges", ("0", "0", "1"))]
-    assert [lane.name for lane in diagram.lanes] == ["w1", "w2", "job"]
-    assert diagram.lanes[2].variable.values == ("OPEN", "TAKEN", "TAKEN")
-    assert [row.writes for row in diagram.rows] == [(), (2,), ()]
-    # A per-node flag is tracked only for the nodes on which it changes.
-    assert [list(flag.value_runs()) for flag in diagram.flag] == [[(0, 1, "False"), (1, 2, "True"), (2, 3, "False")]]
+    assert [lane.name for lane in diagram.lanes] == ["w1", "w2", "charges", "job"]
+    assert [row.writes for row in diagram.rows] == [(), (3,), (2,)]
+    assert [[value.text for (value,) in row.lane_values] for row in diagram.rows] == [
+        ["False", "False", "0", "OPEN"],
+        ["True", "False", "0", "TAKEN"],
+        ["False", "False", "1", "TAKEN"],
+    ]
+    assert [value.kind for (value,) in diagram.rows[0].lane_values[:2]] == ["enum", "enum"]
     # The diagram shows every change, so no side notes remain.
     assert [row.changes for row in diagram.rows] == [(), (), ()]
 
 
-def test_only_changing_map_entries_get_columns():
-    trace = queue(("OPEN", (False, False), 0), ("OPEN", (True, False), 0), reads=("busy", "job"))
-    assert [column.name for column in build_diagram(trace).columns] == ["job", "busy[w1]"]
-    # Entries that decide the property come first, even if they never change.
+def test_only_changing_or_deciding_entries_of_a_shared_map_get_lanes():
+    trace = replace(queue(("OPEN", (False, False), 0), ("OPEN", (True, False), 0), reads=("busy",)), lanes=())
+    assert [lane.name for lane in build_diagram(trace).lanes[1:]] == ["busy[w1]"]
     named = replace(trace, decided_by=(("busy", "w2"),))
-    assert [column.name for column in build_diagram(named).columns] == ["busy[w1]", "busy[w2]", "job"]
+    assert [lane.name for lane in build_diagram(named).lanes[1:]] == ["busy[w1]", "busy[w2]"]
 
 
-def test_value_too_wide_for_column_becomes_side_note():
+def test_value_too_wide_for_a_lane_becomes_side_note():
     trace = queue(("OPEN", (False, False), 0), ("O" * 80, (False, False), 0), reads=("job",))
-    diagram = build_diagram(trace)
-    assert diagram.columns == ()
+    assert [lane.name for lane in build_diagram(trace).lanes] == ["w1", "w2"]
     assert "job: OPEN → " in "".join(drawn(trace).itertext())
 
 

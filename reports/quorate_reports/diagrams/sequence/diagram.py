@@ -26,7 +26,7 @@ from quorate_reports.diagrams.sequence.message_matching import (
     is_message,
     match_messages,
 )
-from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in, select_tracked_variables
+from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in
 from quorate_reports.text.values import (
     Change,
     LabeledValue,
@@ -163,10 +163,9 @@ class SequenceDiagram:
     """The content of a sequence diagram, independent of layout and output format.
 
     `doc` is the property's docstring and `model_call` the model with its parameters. `reasons` explain the outcome; the
-    first is a false condition (if `is_false`) or the message of a failed step. `columns` are the variables shown next
-    to the lanes, and `flag` is a per-node boolean drawn on the lanes. A lasso's repeated state is at row `loop`: the
-    last row leads back to it if `returns`, otherwise the execution stops there. `shows_initial_state` is set if the
-    start is not implied by the model.
+    first is a false condition (if `is_false`) or the message of a failed step. A lasso's repeated state is at row
+    `loop`: the last row leads back to it if `returns`, otherwise the execution stops there. `shows_initial_state` is
+    set if the start is not implied by the model.
     """
 
     headline: str
@@ -179,8 +178,6 @@ class SequenceDiagram:
     reasons: tuple[str, ...]
     is_witness: bool
     is_false: bool
-    columns: tuple[TrackedVariable, ...] = ()
-    flag: tuple[TrackedVariable, ...] = ()
     shows_initial_state: bool = False
     loop: int | None = None
     returns: bool = False
@@ -228,7 +225,6 @@ class _DiagramBuilder:
         self.steps = trace.steps if failing is None else (*trace.steps, with_inferred_actor(failing, trace.steps))
         self.node_lanes = {name: index for index, name in enumerate(self._visible_nodes())}
         self.actor_lanes = {name: index for index, name in enumerate(actor_names(self.steps), len(self.node_lanes))}
-        self.tracked = select_tracked_variables(trace, view)
         self.owner_lanes = {actor_key(name): lane for name, lane in self.actor_lanes.items()} | self.node_lanes
         self.lane_state = LaneState(trace, view, self.owner_lanes)
         self.lanes = self._build_lanes()
@@ -247,8 +243,6 @@ class _DiagramBuilder:
             reasons=tuple(fault or map(printable, trace.reasons)),
             is_witness=trace.kind in WITNESS_KINDS,
             is_false=has_false_condition(trace),
-            columns=self.tracked.columns,
-            flag=self.tracked.flag,
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
             loop=trace.loop,
             returns=trace.returns(),

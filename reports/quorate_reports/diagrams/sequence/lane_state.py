@@ -41,13 +41,14 @@ class LaneState:
         self._trace, self._view, self._owners = trace, view, owners
         self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
-        histories = {name: tuple(state.get(name) for state in view.states) for name in view.states[0]}
+        # The values of pinned expressions are listed in every row's note instead.
+        names = [name for name in view.states[0] if name not in view.pinned]
+        histories = {name: tuple(state.get(name) for state in view.states) for name in names}
         variables = [TrackedVariable((name,), printable(name), history) for name, history in histories.items()]
         self._variables = {tracked.variable: tracked for tracked in variables if not is_network(tracked.history)}
-        self._requested = [name for name in view.requested_variables(trace) if name in self._variables]
-        # A choice by the user or the model replaces the automatic one. Expressions only add to it.
-        self._is_automatic = all(name in view.pinned for name in self._requested)
-        read = [name for name in self._variables if name in trace.reads and self._is_automatic]
+        # A choice by the user or the model replaces the automatic one.
+        self._requested = [name for name in self._variables if name in (view.only or trace.diagram_variables)]
+        read = [name for name in self._variables if name in trace.reads and not self._requested]
         # Variables that decide the property have priority.
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
         self._per_node = {
@@ -110,7 +111,7 @@ class LaneState:
 
     def _fits(self, tracked: TrackedVariable, width: int = MAX_VALUE_WIDTH) -> bool:
         style = ValueStyle([tracked], self._nodes)
-        values = (style.lane_value(tracked, start, ()) for start, _, _ in tracked.value_runs())
+        values = (style.lane_value(tracked, row, ()) for row in range(len(tracked.history)))
         texts = ("|".join(cell.text for cell in value.cells) or value.text for value in values)
         return all(text_width(text) <= width for text in texts)
 
@@ -119,12 +120,11 @@ class LaneState:
         return tracked.ever_changes or bool(tracked.deciding_parts(self._trace.decided_by))
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
-        """Choose the requested values and those that the property reads or, if there are none, those that change."""
-        requested = [group for name in self._requested for group in self._per_node.get(name, ())]
-        if not self._is_automatic:
-            return requested
+        """Choose the requested values, or else those that the property reads, or else those that change."""
+        if self._requested:
+            return [group for name in self._requested for group in self._per_node.get(name, ())]
         read = [group for name in self._read for group in self._per_node.get(name, ())]
-        chosen = _add_while_room(requested, read, MAX_NODE_VALUES)
+        chosen = _add_while_room([], read, MAX_NODE_VALUES)
         others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
         enums = [group for group in others if self._is_enum(group)]
         if not any(tracked.ever_changes for group in chosen for tracked in group):

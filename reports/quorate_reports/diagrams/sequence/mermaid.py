@@ -93,7 +93,7 @@ class _MermaidWriter:
             yield f"{self._lane_id(row.lane)}->>{self._lane_id(row.callee)}: {escape_mermaid(row.short_call)}"
         yield from self._value_notes(number)
         for milestone in row.milestones:
-            yield f"Note over {self._all_lanes()}: ★ {escape_mermaid(milestone)}"
+            yield f"Note over {self._all_lanes()}: ◆ {escape_mermaid(milestone)}"
         if row.highlight in ("bad", "good"):
             yield "end"
         yield from map(self._arrow_line, self.diagram.undelivered_arrows.get(number, ()))

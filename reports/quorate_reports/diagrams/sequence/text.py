@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import accumulate
 
 from quorate.data.trace import Trace
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, Outage, SequenceDiagram, build_diagram
@@ -22,10 +23,10 @@ from quorate_reports.text.trace import write_explanation, write_framed_trace
 from quorate_reports.text.view import StateView
 
 NUMBER_WIDTH = 7
-MIN_LANE_WIDTH, MAX_LANE_WIDTH = 6, 18
+MIN_LANE_WIDTH, MAX_NAME_WIDTH, MAX_LANE_WIDTH = 6, 14, 26
 MIN_VALUE_WIDTH = 8
-MIN_NOTE_WIDTH = 34
-"""If fewer columns remain next to the lanes, notes are written below their rows."""
+NOTE_WIDTHS = (34, 24)
+"""The preferred and the smallest width of the notes. With less room, notes are written below their rows."""
 NOTE_INDENT = 10
 SPAN_STYLES = {"plain": "", "place": "", "old": DIM, "new": BOLD, "quiet": DIM}
 DELIVERY_NOTES = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}
@@ -44,22 +45,34 @@ def write_sequence(page: TextPage, diagram: SequenceDiagram) -> None:
 class _TextDiagramWriter:
     def __init__(self, page: TextPage, diagram: SequenceDiagram) -> None:
         self.page, self.diagram = page, diagram
-        lanes = len(diagram.lanes)
-        available = (page.width - NUMBER_WIDTH - MIN_NOTE_WIDTH) // lanes
-        self.inline_notes = available >= MIN_LANE_WIDTH
-        if not self.inline_notes:
-            available = (page.width - NUMBER_WIDTH) // lanes
         self.values = [list(drawn_values(diagram, number)) for number in range(len(diagram.rows))]
-        widths = [text_width(text) + 2 for values in self.values for _, text, _ in values]
-        longest = max([*widths, *(text_width(lane.name) for lane in diagram.lanes)])
-        self.lane_width = max(2, min(available, max(longest + 2, 9), MAX_LANE_WIDTH))
-        # Move the lifelines to the left of their columns, as far as the first name allows, to make room for values.
-        margin = max(3, text_width(diagram.lanes[0].name) // 2) if widths else self.lane_width
-        offset = min(margin, self.lane_width // 2)
-        self.lane_xs = [NUMBER_WIDTH + self.lane_width * i + offset for i in range(lanes)]
-        self.notes_x = NUMBER_WIDTH + self.lane_width * lanes + 2 if self.inline_notes else NOTE_INDENT
+        self.lane_widths, self.inline_notes = self._fit_lanes()
+        # A lifeline is near the left of its lane, to make room for values.
+        margin = max(3, min(text_width(diagram.lanes[0].name), MAX_NAME_WIDTH) // 2)
+        offset = min(margin, min(self.lane_widths) // 2)
+        *starts, self.lanes_end = accumulate(self.lane_widths, initial=NUMBER_WIDTH)
+        self.lane_xs = [start + offset for start in starts]
+        self.notes_x = self.lanes_end + 2 if self.inline_notes else NOTE_INDENT
         self.loop_start = (diagram.loop or 0) + 1 if diagram.returns else 0
         self.outages: list[Outage] = []
+
+    def _fit_lanes(self) -> tuple[list[int], bool]:
+        """Return the width of each lane, and whether the notes fit next to the lanes."""
+        lanes = self.diagram.lanes
+        name_width = min(max(9, *(text_width(lane.name) + 2 for lane in lanes)), MAX_NAME_WIDTH)
+        value_widths = [0] * len(lanes)
+        for lane, text, _ in (value for values in self.values for value in values):
+            # The last lane also holds the margin before its lifeline.
+            value_widths[lane] = max(value_widths[lane], text_width(text) + (5 if lane == len(lanes) - 1 else 3))
+        limits = range(MAX_LANE_WIDTH, 1, -1)
+        choices = [[min(max(name_width, width), limit) for width in value_widths] for limit in limits]
+        needed = max(MIN_LANE_WIDTH, min(max(value_widths), MAX_NAME_WIDTH))
+        for note_width in (*NOTE_WIDTHS, 0):
+            room = self.page.width - NUMBER_WIDTH - note_width
+            widths = next((widths for widths in choices if sum(widths) <= room), choices[-1])
+            if max(widths) >= needed:
+                break
+        return widths, note_width > 0
 
     def write(self) -> None:
         self._write_lane_names()
@@ -93,9 +106,9 @@ class _TextDiagramWriter:
     def _write_lane_names(self) -> None:
         line = ""
         for lane, x in zip(self.diagram.lanes, self.lane_xs, strict=True):
-            name = lane.name
-            if text_width(name) >= self.lane_width:
-                name = f"{split_at_width(name, self.lane_width - 2)[0]}…"
+            name, width = lane.name, min(self.lane_widths)
+            if text_width(name) >= width:
+                name = f"{split_at_width(name, width - 2)[0]}…"
             line += " " * (x - text_width(name) // 2 - text_width(line)) + name
         self.page.line((line, BOLD), wraps=False)
 
@@ -151,7 +164,7 @@ class _TextDiagramWriter:
         entries += [change_spans(change) for change in row.changes]
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
         lines += [(line, "") for spans in entries for line in wrap_spans(spans, width)]
-        lines += [(line, BOLD) for text in row.milestones for line in wrap_spans([(f"★ {text}", "plain")], width)]
+        lines += [(line, BOLD) for text in row.milestones for line in wrap_spans([(f"◆ {text}", "plain")], width)]
         if row.fails:
             lines += [(line, BAD) for reason in self.diagram.reasons for line in wrap_spans([(reason, "plain")], width)]
         for line, style in lines:
@@ -161,7 +174,7 @@ class _TextDiagramWriter:
 
     def _lifeline_cells(self) -> list[str]:
         """Return one line of characters with only the lifelines, marking crashed and partitioned nodes."""
-        line = [" "] * (NUMBER_WIDTH + self.lane_width * len(self.lane_xs))
+        line = [" "] * self.lanes_end
         for x in self.lane_xs:
             line[x] = "│"
         for outage in self.outages:
@@ -200,7 +213,8 @@ class _TextDiagramWriter:
                 line[x + 1 : x + 3] = f"{_arrowhead(arrow, -1)}╮"
             return
         if arrow.status == "lost":
-            neighbor = source + (self.lane_width if arrow.source != len(self.lane_xs) - 1 else -self.lane_width)
+            distance = min(self.lane_widths)
+            neighbor = source + (distance if arrow.source != len(self.lane_xs) - 1 else -distance)
             target = (source + (neighbor if target is None else target)) // 2
         assert target is not None
         direction = 1 if target > source else -1
