@@ -19,6 +19,7 @@ from quorate import (
     eventually,
     receive,
     require,
+    with_faults,
 )
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
@@ -175,6 +176,28 @@ def test_delivery_that_only_removes_its_message_is_ignored():
     model = asking(duplicates=False, capacity=2, loss=True)
     calls = ["ask 1", "consider", "ask 2", "consider", "ask 1", "lose_network", "ask 3", "consider"]
     assert fates(trace_of(model, *calls)) == [("ignored by consider", 2), ("received", 4), ("lost", 6), ("received", 8)]
+
+
+class Pings(Model):
+    Peer = Node(2)
+    Ping = Message(src=Peer, dst=Peer)
+    network = Network(Ping)
+    heard = Map(Peer, Bool(), init=False)
+
+    @action(i=Peer, j=Peer)
+    def ping(self, i, j):
+        self.network.send(self.Ping(src=i, dst=j))
+
+    @receive(Ping)
+    def hear(self, m):
+        self.heard[m.dst] = True
+
+
+@pytest.mark.parametrize(("fault", "call"), [("crash", "crash p2"), ("partition", "partition")])
+def test_message_that_cannot_reach_its_node_is_not_rejected(fault, call):
+    trace = trace_of(with_faults(Pings, **{fault: 1})(), "ping p1, 'j': p2", call, kind="eventually", loop=2)
+    assert [entry.is_rejected for entry in trace.unhandled] == [True]
+    assert fates(trace) == [("in flight", None)]
 
 
 class NeverAnswers(Model):

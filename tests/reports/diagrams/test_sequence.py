@@ -301,7 +301,7 @@ TEXT = r"(?:[^\n;#<>\"&%`$\\~^|]|#\d+;|<br/>)*"
 STATEMENTS = [
     rf"participant (?P<lane>n\d+|outside) as {TEXT}",
     rf"Note over n\d+(,n\d+)?: {TEXT}",
-    rf"(n\d+|outside)(->>|-->>|-x|--\))(n\d+|outside): {TEXT}",
+    rf"(n\d+|outside)(->>|-->>|->|-x|--\))(n\d+|outside): {TEXT}",
     r"rect rgba\([\d, .]+\)",
     "loop forever",
     "end",

@@ -373,11 +373,12 @@ class _DiagramBuilder:
         drawn = [
             DrawnMessage(edge.message, nodes.get(a), nodes.get(b)) for edge, (a, b) in zip(edges, ends, strict=True)
         ]
-        unreachable = {outage.lane for outage in self._find_outages() if outage.end is None and outage.kind == "down"}
+        ongoing = {(outage.lane, outage.kind) for outage in self._find_outages() if outage.end is None}
         for edge, (source, target), label in zip(edges, ends, label_messages(drawn), strict=True):
             status, response = edge.status, edge.unhandled
-            # The handlers of a crashed node are disabled, but the node does not reject anything.
-            if response is not None and response.is_rejected and target in unreachable:
+            # A crash or a partition disables the handlers, but the message never reaches the node.
+            is_cut_off = (target, "down") in ongoing or ((source, "apart") in ongoing) != ((target, "apart") in ongoing)
+            if response is not None and response.is_rejected and is_cut_off:
                 status, response = "in flight", None
             yield MessageArrow(
                 status,
