@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import eventually_always, invariant, reachable, step_invariant
+from quorate import eventually_always, invariant, milestone, reachable, step_invariant
 
 
 @step_invariant
+@milestone("{i} falls back from version {old.known[i][k]} to {new.known[i][k]} of {k}'s entry")
 def versions_monotone(old: Any, new: Any) -> bool:
     """A node's version of an entry never decreases (section 1.3: only a larger timestamp wins)."""
     return all(new.known[i][k] >= old.known[i][k] for i in new.N for k in new.N)
@@ -65,6 +66,7 @@ def converged(m: Any) -> bool:
 
 
 @eventually_always
+@milestone("{i} lacks version {m.known[k][k]} of {k}'s entry")
 def convergence(m: Any) -> bool:
     """Once updates stop, all nodes eventually hold the latest version of every entry, and keep it (section 1.1)."""
     return all(m.known[i][k] == m.known[k][k] for i in m.N for k in m.N)

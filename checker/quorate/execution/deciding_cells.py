@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from itertools import islice
 from typing import Any
 
@@ -26,6 +27,10 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
         yield from cells
         sides = (node.left, *node.comparators)
         parts = [part for side in sides for part in (_indices(side) if state_location(side, env, printer) else [side])]
+        # In `a[: len(b)] == b`, the index reads all of `b`, but only one of its cells decides.
+        others = (path for part in parts for path in find_reads(part, env, printer))
+        yield from (path for path in others if all(cell[: len(path)] != path for cell in cells))
+        return
     elif isinstance(node, ast.Compare) and (counted := counted_bindings(node, env)):
         comprehension, bindings = counted
         for binding in bindings:
@@ -39,8 +44,19 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
         indices = _slice_indices(node, env)
         yield from [(*location, str(index)) for index in indices] if indices else [location]
         parts = list(_indices(node))
+    elif isinstance(node, ast.Name):
+        yield from printer.reads.get(node.id, ())
     for part in parts:
         yield from find_reads(part, env, printer)
+
+
+def with_sources(
+    printer: SourcePrinter, sources: Mapping[str, ast.expr], env: dict[str, Any], outer: SourcePrinter
+) -> SourcePrinter:
+    """Return a printer that knows the cells behind each name in `sources`, whose expressions belong to `outer`."""
+    locations = {name: exact_location(source, env, outer) for name, source in sources.items()}
+    reads = {name: tuple(find_reads(source, env, outer)) for name, source in sources.items()}
+    return replace(printer, locations={**printer.locations, **locations}, reads={**printer.reads, **reads})
 
 
 def state_location(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:

@@ -17,7 +17,7 @@ from typing import Any
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.data.trace import VIOLATED_HEADING, StatePath, Trace
-from quorate.execution.deciding_cells import counted_bindings, exact_location, find_reads
+from quorate.execution.deciding_cells import counted_bindings, find_reads, with_sources
 from quorate.execution.expression_text import SourcePrinter, loop_variables, parenthesize_operand
 from quorate.execution.expression_values import (
     NEGATED_OPERATORS,
@@ -32,7 +32,7 @@ from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
 from quorate.execution.violation_parts import (
     Evidence,
-    ViolationPart,
+    argument_text,
     condition_part,
     declared_parts,
     helper_evidence,
@@ -205,9 +205,7 @@ class Explainer:
             source = printer.format(value)
             printer = printer.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
         bound = {name: show_value(result.env[name]) for name in result.loop_variables}
-        printer = printer.with_locations(
-            {name: exact_location(value, env, printer) for name, value in result.definitions}
-        )
+        printer = with_sources(printer, dict(result.definitions), env, printer)
         # A local that was computed by several statements has no known value in other states.
         computed = {name: None for name in function.local_names if name not in bound}
         scope = with_derived_names(result.env, {**computed, **dict(result.definitions)}, env)
@@ -229,26 +227,28 @@ class Explainer:
     def explain(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain the value of an expression, and record the state locations that it reads."""
         result = self._explain_by_node_type(node, env, printer)
-        if self.is_property and not result.evidence.parts:
-            part = condition_part(node, env, printer, self._counted_parts(node, env, printer))
-            result = replace(result, evidence=Evidence((part,)))
-        return result if result.places() else replace(result, reads=tuple(find_reads(node, env, printer)))
+        reads = () if result.places() else tuple(find_reads(node, env, printer))
+        if not self.is_property or result.evidence.parts:
+            return replace(result, reads=(*result.reads, *reads))
+        terms = self._explain_counted_terms(node, env, printer)
+        part = condition_part(node, env, printer, Evidence.combine(term.evidence for term in terms).parts)
+        reads += tuple(path for term in terms for path in term.places())
+        return replace(result, reads=(*result.reads, *reads), evidence=Evidence((part,)))
 
-    def _counted_parts(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> tuple[ViolationPart, ...]:
-        """Return the condition of each counted binding, if a comparison is decided by how high a count is."""
+    def _explain_counted_terms(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> list[Reason]:
+        """Explain the conditions of each counted binding, if a comparison is decided by how high a count is."""
         counted = counted_bindings(node, env)
         if counted is None or len(counted[1]) > self.binding_budget:
-            return ()
+            return []
         comprehension, bindings = counted
         self.binding_budget -= len(bindings)
         tests = [comprehension.elt, *(test for generator in comprehension.generators for test in generator.ifs)]
-        return tuple(
-            part
+        return [
+            self._explain_with(binding, test, env, printer)
             for binding in bindings
             for test in tests
             if try_eval(test, {**env, **binding}) is True
-            for part in self._explain_with(binding, test, env, printer).evidence.parts
-        )
+        ]
 
     def _explain_with(
         self, binding: dict[str, Any], node: ast.expr, env: dict[str, Any], printer: SourcePrinter
@@ -393,7 +393,6 @@ class Explainer:
         except LoadError:
             return None
         parameters, names, arguments = list(function.parameters), {}, {}
-        locations: dict[str, StatePath] = {}
         if receiver is not None:
             owner = parameters.pop(0)
             names[owner] = receiver
@@ -401,12 +400,12 @@ class Explainer:
         for parameter, argument in zip(parameters, node.args, strict=False):
             names[parameter] = try_eval(argument, env)
             arguments[parameter] = printer.format(argument)
-            locations[parameter] = exact_location(argument, env, printer)
         passed = dict(zip(parameters, node.args, strict=False))
         self.depth += 1
         try:
             scope = with_derived_names(names, passed, env)
-            reason = self.explain_function(function, scope, SourcePrinter(function.path, arguments, locations))
+            inner = with_sources(SourcePrinter(function.path, arguments), passed, env, printer)
+            reason = self.explain_function(function, scope, inner)
         finally:
             self.depth -= 1
         if not self.is_property:
@@ -414,7 +413,11 @@ class Explainer:
         reason = reason or Reason(
             printer.format(node), _describe_result(try_eval(node, env)), evidence=Evidence((), scope)
         )
-        shown = {name: show_value(names[name]) for name in passed if not isinstance(names[name], Model)}
+        shown = {
+            name: argument_text(value, env, printer)
+            for name, value in passed.items()
+            if not isinstance(names[name], Model)
+        }
         call = condition_part(node, env, printer)
         if try_eval(node, env) is not True:
             return replace(reason, evidence=Evidence(reason.evidence.parts))

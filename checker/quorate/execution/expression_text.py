@@ -6,7 +6,7 @@ import ast
 import linecache
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from quorate.data.trace import StatePath
 
@@ -19,24 +19,26 @@ class SourcePrinter:
     """A printer for the expressions of one source file.
 
     `names` maps loop variables to their values and parameters to the caller's argument source. `locations` maps
-    parameters to the state locations passed for them. Enum members are printed without their class.
+    parameters and locals to the state locations that they stand for, and `reads` to those that they were computed from.
+    Enum members are printed without their class.
     """
 
     path: str
     names: Mapping[str, str]
     locations: Mapping[str, StatePath] = field(default_factory=dict)
+    reads: Mapping[str, tuple[StatePath, ...]] = field(default_factory=dict)
 
     def with_names(self, names: Mapping[str, str]) -> SourcePrinter:
-        locations = {name: location for name, location in self.locations.items() if name not in names}
-        return SourcePrinter(self.path, {**self.names, **names}, locations)
-
-    def with_locations(self, locations: Mapping[str, StatePath]) -> SourcePrinter:
-        return SourcePrinter(self.path, self.names, {**self.locations, **locations})
+        return replace(self.without(set(names)), names={**self.names, **names})
 
     def without(self, names: set[str]) -> SourcePrinter:
         """Return a copy of the printer that no longer substitutes the given names, because they were rebound."""
-        texts = {name: text for name, text in self.names.items() if name not in names}
-        return SourcePrinter(self.path, texts, {name: loc for name, loc in self.locations.items() if name not in names})
+        return SourcePrinter(
+            self.path,
+            {name: text for name, text in self.names.items() if name not in names},
+            {name: location for name, location in self.locations.items() if name not in names},
+            {name: paths for name, paths in self.reads.items() if name not in names},
+        )
 
     def format(self, node: ast.expr) -> str:
         """Return the source of an expression on one line, with the substitutions applied."""

@@ -12,8 +12,8 @@ from quorate.execution.violation_parts import ViolationPart
 from quorate.language.model import Model
 
 MAX_MILESTONES = 4
-MAX_EXPRESSION_CHARS = 48
-"""A part without a name is marked only if its expression is at most this long."""
+MAX_DERIVED_CHARS = 48
+"""A part without a declared name is marked only if its text is at most this long."""
 
 DatedPart = tuple[int, ViolationPart]
 
@@ -47,8 +47,8 @@ def with_milestones(trace: Trace, reason: Reason | None, view_at: Callable[[int]
 
 
 def _distinct_parts(parts: Sequence[ViolationPart]) -> list[ViolationPart]:
-    """Return the parts that depend on the state, replacing a count by its terms if there are few."""
-    terms = (term for part in parts for term in (part.counted if 0 < len(part.counted) <= MAX_MILESTONES else [part]))
+    """Return the parts that depend on the state, replacing each by its terms if there are few."""
+    terms = (term for part in parts for term in (part.terms if 0 < len(part.terms) <= MAX_MILESTONES else [part]))
     return list({part.text: part for part in terms if not part.is_constant}.values())
 
 
@@ -62,7 +62,7 @@ def _first_lasting_step(part: ViolationPart, trace: Trace, view_at: Callable[[in
 
 def _select_milestones(dated: Sequence[DatedPart], trace: Trace) -> list[DatedPart]:
     """Choose a few short parts that are not true from the start, preferring those with names."""
-    short = [(step, part) for step, part in dated if step and (part.is_named or len(part.text) <= MAX_EXPRESSION_CHARS)]
+    short = [(step, part) for step, part in dated if step and (part.is_declared or len(part.text) <= MAX_DERIVED_CHARS)]
     if len(short) == 1 and short[0][0] == len(trace.steps) - 1 and not short[0][1].is_declared:
         # It would only repeat the explanation that follows the last step.
         return []

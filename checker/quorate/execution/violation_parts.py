@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from quorate.execution.deciding_cells import find_reads, state_location
+from quorate.execution.deciding_cells import exact_location, find_reads, state_location
 from quorate.execution.expression_text import SourcePrinter, parenthesize_operand
 from quorate.execution.expression_values import NEGATED_OPERATORS, Comprehension, EvalFailure, show_value, try_eval
 from quorate.language.milestones import MilestoneTemplate, milestone_templates
@@ -18,6 +18,7 @@ from quorate.language.types import NodeValue
 
 DERIVED_NAMES = "<derived names>"
 """The key under which a scope records how its parameters and locals were computed from the state."""
+MAX_VALUE_CHARS = 16
 _NAME = ast.Name("x")
 
 
@@ -26,7 +27,8 @@ class ViolationPart:
     """A condition that holds in the violating state. `holds` evaluates it for a model bound to any state.
 
     `is_named` means that `text` is a phrase or a helper's name, not an expression; `is_declared` that it comes from
-    `@milestone`. `counted` are the conditions that a count in this condition adds up.
+    `@milestone`. `terms` are marked in its place: the conditions that it counts, or the values of the cells that it
+    compares.
     """
 
     text: str
@@ -34,7 +36,7 @@ class ViolationPart:
     is_named: bool = False
     is_declared: bool = False
     is_constant: bool = False
-    counted: tuple[ViolationPart, ...] = ()
+    terms: tuple[ViolationPart, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -93,8 +95,25 @@ def condition_part(
         lambda view: truth is not None and _truth(node, _scope_at(scope, view)) is truth,
         is_named=bool(phrase),
         is_constant=not has_call and not any(find_reads(node, scope, printer)),
-        counted=counted,
+        terms=counted or _cell_values(node, scope, printer),
     )
+
+
+def _cell_values(node: ast.expr, scope: dict[str, Any], printer: SourcePrinter) -> tuple[ViolationPart, ...]:
+    """Return a part such as "decided[s1] = v1" for each cell that is compared with another cell or with None."""
+    if not isinstance(node, ast.Compare):
+        return ()
+    cells = [side for side in (node.left, *node.comparators) if ast.unparse(side) != "None"]
+    values = [try_eval(cell, scope) for cell in cells]
+    if not all(exact_location(cell, scope, printer) for cell in cells):
+        return ()
+    if any(isinstance(value, EvalFailure) or len(show_value(value)) > MAX_VALUE_CHARS for value in values):
+        return ()
+    templates = (
+        MilestoneTemplate((_without_model_names(printer.format(cell), scope, printer), " = ", cell)) for cell in cells
+    )
+    parts = (_declared_part(template, scope) for template in templates)
+    return tuple(replace(part, is_named=False, is_declared=False) for part in parts if part is not None)
 
 
 def _enum_phrase(node: ast.expr, scope: dict[str, Any], printer: SourcePrinter, truth: bool | None) -> str:
@@ -172,6 +191,13 @@ def _render(template: MilestoneTemplate, scope: dict[str, Any]) -> str | None:
     if any(isinstance(value, EvalFailure) for value in values):
         return None
     return "".join(value if isinstance(value, str) else show_value(value) for value in values)
+
+
+def argument_text(node: ast.expr, scope: dict[str, Any], printer: SourcePrinter) -> str:
+    """Return a helper's argument for its name: the source if it depends on the state, and otherwise the value."""
+    if any(find_reads(node, scope, printer)):
+        return _without_model_names(printer.format(node), scope, printer)
+    return show_value(try_eval(node, scope))
 
 
 def helper_evidence(
