@@ -31,11 +31,12 @@ DOT_SIZE = 10
 def step_label(row: DiagramRow, width: float) -> Block:
     """Return a step's title or call. Injected faults and inferred steps are framed."""
     text = f"✗ {row.short_call}" if row.fails else row.short_call
-    css = f"step {row.highlight}"
-    if row.failure or row.is_guess:
-        frame = "box" + " fault" * bool(row.failure) + " guess" * row.is_guess
-        return framed(paragraph(text, width - 10, css), frame)
-    return paragraph(text, width, css)
+    name, bracket, arguments = (text, "", "") if row.is_titled else text.partition("(")
+    frame = " fault" * bool(row.failure) + " guess" * row.is_guess
+    width -= 10 if frame else 0
+    parts = [paragraph(name, width, f"step {row.highlight}"), paragraph(bracket + arguments, width, "soft")]
+    label = flow(parts, width, 0, 0)
+    return framed(label, f"box{frame}") if frame else label
 
 
 def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Block:
@@ -112,5 +113,5 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
     if len(lines) > MAX_NOTE_LINES:
         lines[MAX_NOTE_LINES - 1 :] = [((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
     longest = max((text_width("".join(text for text, _ in line).rstrip()) for line in lines), default=0)
-    shapes = tuple(Text("", 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
+    shapes = tuple(Text("note", 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
     return Block(longest * CHAR_PX, LINE_HEIGHT * len(lines), shapes)

@@ -37,6 +37,7 @@ MAX_WIDTH = 1280
 MIN_WRAP, MAX_WRAP = 110, 400
 MIN_LABEL_WIDTH = 70
 MARGIN, NUMBER_WIDTH, LOOP_WIDTH = 20, 56, 24
+NOTES_MARGIN = 8
 ROW_PADDING, LABEL_SPACING = 6, 3
 HALF_LINE = 9
 """The distance from the top of a label to the middle of its first line."""
@@ -56,6 +57,8 @@ class DiagramLayout:
     width: float
     lane_xs: Sequence[float]
     lane_names: Sequence[Block]
+    notes_x: float
+    notes_title: Block
     row_tops: Sequence[float]
     row_ys: Sequence[float]
     rows: Sequence[Sequence[Shape]]
@@ -89,6 +92,7 @@ class _LayoutPass:
             self.lane_xs.append(x)
             self.lefts.append(x + tracks.clearance(lane, 1))
             x = round(self.lefts[-1] + widths[lane] + tracks.clearance(lane + 1, -1) + 4)
+        x += NOTES_MARGIN if widths[-1] else 0
         self.lefts.append(x)
         self.width = x + widths[-1] + MARGIN
         self.row_ys: list[float] = []
@@ -111,7 +115,9 @@ class _LayoutPass:
         names = [paragraph(lane.name, self._room(gap), "head") for gap, lane in enumerate(diagram.lanes)]
         for gap, name in enumerate(names):
             self.used[gap] = max(self.used[gap], name.width)
-        return DiagramLayout(self.width, self.lane_xs, names, tops, self.row_ys, rows, self.arrows)
+        title = paragraph("other state" if self.used[-1] else "", self._room(-1), "soft")
+        self.used[-1] = max(self.used[-1], title.width)
+        return DiagramLayout(self.width, self.lane_xs, names, self.lefts[-1], title, tops, self.row_ys, rows, self.arrows)
 
     def _room(self, gap: int) -> float:
         # The extra half pixel keeps rounding errors from wrapping the label that determined the width.
@@ -130,7 +136,7 @@ class _LayoutPass:
     def _reserve_line(self, first: int, second: int, y: float) -> None:
         """Keep later labels below a horizontal line between two lanes."""
         for gap in range(min(first, second), max(first, second)):
-            self.free[gap] = max(self.free[gap], y + 5)
+            self.free[gap] = max(self.free[gap], y + 6)
 
     def _place_row(self, number: int, indices: Sequence[int]) -> None:
         row, arrows = self.diagram.rows[number], self.diagram.arrows
@@ -148,22 +154,31 @@ class _LayoutPass:
                 self._place_stub(index, y)
             elif arrows[index].end is None:
                 self._connect(index, self._place_arrival(index, y + HALF_LINE))
-        gap = row.lane or 0
-        for milestone in row.milestones:
-            self._put(gap, milestone_label(milestone, self._room(gap)), y - HALF_LINE)
+        self._place_milestones(number, y)
+
+    def _place_milestones(self, number: int, y: float) -> None:
+        """Place each milestone on the lane whose name it starts with, or else on the lane of its step."""
+        diagram, own = self.diagram, self.diagram.rows[number].lane or 0
+        for text in diagram.rows[number].milestones:
+            gap = next((gap for gap, lane in enumerate(diagram.lanes) if text.startswith(f"{lane.name} ")), own)
+            self._put(gap, milestone_label(text, self._room(gap)), y - HALF_LINE)
+        if number == len(diagram.rows) - 1 and diagram.loop is not None and not diagram.returns:
+            self._put(own, paragraph("↻ stays here forever", self._room(own), "new bad"), y + HALF_LINE)
 
     def _place_step(self, row: DiagramRow, arrivals: Sequence[float]) -> float:
         """Place a step's mark, label and calls below the messages that arrive at it, and return its height."""
         lane = row.lane or 0
-        label = step_label(row, self._room(lane)) if row.lane is not None or row.failure != "loss" else Block()
+        # The label of a call is above its arrow, which may point left.
+        gap = lane - 1 if row.callee is not None and row.callee < lane else lane
+        label = step_label(row, self._room(gap)) if row.lane is not None or row.failure != "loss" else Block()
         is_cut = row.lane is None and row.failure in ("partition", "heal")
         writes = [other for other in row.writes if other != lane and not arrivals and row.lane is not None]
         reached = [len(self.lane_xs) - 1] if is_cut else [*row.partners, *writes]
         y = max(arrivals, default=self.free[lane] + HALF_LINE)
         if reached and arrivals:
             y = max(self.free) + HALF_LINE
-        if is_cut or any(other > lane for other in reached):
-            y = max(y, self._put(lane, label) + label.height + 3)
+        if is_cut or gap < lane or any(other > lane for other in reached):
+            y = max(y, self._put(gap, label, align_right=gap < lane) + label.height + 3)
         else:
             self._put(lane, label, y - 7)
         x = self.lane_xs[lane]

@@ -15,7 +15,7 @@ ARROW_MEANINGS = {
     "again": "delivered again",
     "kept": "requeued",
     "read": "read by a guard",
-    "ignored": "delivered, but ignored",
+    "ignored": "ignored or rejected",
     "lost": "lost",
     "in flight": "still in flight",
 }
@@ -52,9 +52,10 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
         if status in statuses:
             wire, head = straight_arrow(status, 0, SAMPLE_WIDTH, 7)
             yield _line([wire._replace(css=f"wire {status.replace(' ', '-')}"), head]), meaning
-    if any(value.kind == "node_set" and value.cells for value in values):
+    node_sets = (value.cells for value in values if value.kind == "node_set" and value.cells)
+    for nodes in dict.fromkeys(", ".join(cell.text for cell in cells) for cells in node_sets):
         dots = [node_dot(Cell("", 0, is_filled, False)) for is_filled in (True, False)]
-        yield flow(dots, 2 * SAMPLE_WIDTH, 0), "in the set or not, one dot per node"
+        yield flow(dots, 2 * SAMPLE_WIDTH, 0), f"in the set or not, in the order {nodes}"
     for kind, meaning in (("down", "crashed"), ("apart", "partitioned")):
         if any(outage.kind == kind for outage in diagram.outages):
             yield Block(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning

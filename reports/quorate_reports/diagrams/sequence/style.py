@@ -10,7 +10,7 @@ BASE_CSS = f"""
 .q .head, .q .new, .q .step, .q .inverse, .q .fate {{ font-weight: 600; }}
 .q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
 .q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
-.q .band {{ fill-opacity: 0.09; }}
+.q .note .new {{ font-weight: 400; }} .q .band {{ fill-opacity: 0.09; }}
 .q .down, .q .link {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
 .q .guess, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
 .q .again .wire, .q .wire.again, .q .kept .wire, .q .wire.kept {{ stroke-dasharray: 9 3 2 3; }}

@@ -27,6 +27,8 @@ from quorate_reports.diagrams.sequence.style import DIAGRAM_CSS
 from quorate_reports.diagrams.text_spans import escape_html
 
 MIN_WIDTH, MIN_INLINE_WIDTH = 640, 320
+MAX_TITLE_WIDTH = 860
+"""A narrow diagram is widened up to this width to keep its headline on one line."""
 MIN_SCALE = 0.6
 """The smallest scale at which an embedded diagram is still legible."""
 TITLE_CHAR_PX, DOC_CHAR_PX = 11.0, 7.6
@@ -53,7 +55,8 @@ class _SvgWriter:
     def __init__(self, diagram: SequenceDiagram, max_width: float, *, standalone: bool) -> None:
         self.diagram, self.standalone = diagram, standalone
         self.layout = compute_layout(diagram, max_width)
-        self.width = max(self.layout.width, MIN_WIDTH if standalone else MIN_INLINE_WIDTH)
+        title_width = min((len(diagram.headline) + 3) * TITLE_CHAR_PX + 2 * MARGIN, MAX_TITLE_WIDTH)
+        self.width = max(self.layout.width, max(MIN_WIDTH, title_width) if standalone else MIN_INLINE_WIDTH)
         self.text_width = self.width - 2 * MARGIN
         self.bottom = self.layout.row_tops[-1]
 
@@ -112,9 +115,10 @@ class _SvgWriter:
     def _lane_names(self) -> Block:
         """Return the names of the lanes. A short name is centered on its lane, and a long one extends to the right."""
         layout = self.layout
-        height = max(name.height for name in layout.lane_names)
+        height = max(name.height for name in (*layout.lane_names, layout.notes_title))
         placed = zip(layout.lane_xs, layout.lane_names, strict=True)
         shapes = [shape for x, name in placed for shape in name.at(x - min(name.width / 2, 24), height - name.height)]
+        shapes += layout.notes_title.at(layout.notes_x, height - layout.notes_title.height)
         return Block(self.width, height, tuple(shapes))
 
     def _row_bands(self) -> Iterator[Shape]:
@@ -123,7 +127,7 @@ class _SvgWriter:
         for number, row in enumerate(self.diagram.rows):
             if row.highlight != "plain" or row.milestones:
                 css = "reached" if row.highlight == "plain" else row.highlight
-                yield Rect(f"band {css}", 0, tops[number], self.width, tops[number + 1] - tops[number])
+                yield Rect(f"band {css}", 0, tops[number] + 1, self.width, tops[number + 1] - tops[number] - 1)
 
     def _lanes(self) -> Iterator[Shape]:
         """Yield each lane as a band whose style changes at the steps that change its enum or start or end an outage."""
@@ -132,7 +136,7 @@ class _SvgWriter:
             start = 0
             for css, run in groupby(self._lane_styles(lane)):
                 end = start + len(list(run))
-                width = 4 if css == "life" else LANE_WIDTH
+                width = LANE_WIDTH if css != "life" else 4 if self.diagram.lanes[lane].variable is None else 2
                 yield Rect(css, x - width / 2, edges[start], width, edges[end] - edges[start])
                 start = end
 
