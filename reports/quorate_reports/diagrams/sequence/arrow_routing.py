@@ -106,6 +106,12 @@ def straight_arrow(status: str, x: float, end_x: float, y: float) -> list[Shape]
     return [Stroke("wire", x, y, f"h{end_x - x:.0f}"), arrowhead(status, end_x, y, 1 if end_x > x else -1)]
 
 
+def link(x: float, end_x: float, y: float, *, is_write: bool) -> list[Shape]:
+    """Return the line from a step to a variable that it writes, or to another node that takes part in it."""
+    end = Rect("written", end_x - 3, y - 3, 6, 6) if is_write else Rect("dot hollow", end_x - 4, y - 4, 8, 8, 4)
+    return [Stroke("link" if is_write else "wire", x, y, f"h{end_x - x:.0f}"), end]
+
+
 def open_start(x: float, y: float) -> Rect:
     """Return the ring at the start of a message that was sent before the trace began."""
     return Rect("hollow tip", x - 4, y - 4, 8, 8, 4)

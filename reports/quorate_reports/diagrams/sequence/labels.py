@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from math import ceil
 
 from quorate_reports.diagrams.palette import SHADE_COUNT
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
@@ -21,7 +22,7 @@ from quorate_reports.diagrams.sequence.shapes import (
 from quorate_reports.diagrams.text_spans import change_spans, variable_spans, wrap_spans
 from quorate_reports.text.columns import text_width
 
-MAX_NOTE_LINES = 8
+MAX_NOTE_LINES = 12
 MAX_FIELD_CHARS = 48
 """A message with longer fields shows only those that distinguish it from the other messages."""
 STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
@@ -114,4 +115,4 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
         lines[MAX_NOTE_LINES - 1 :] = [((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
     longest = max((text_width("".join(text for text, _ in line).rstrip()) for line in lines), default=0)
     shapes = tuple(Text("note", 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
-    return Block(longest * CHAR_PX, LINE_HEIGHT * len(lines), shapes)
+    return Block(ceil(longest * CHAR_PX), LINE_HEIGHT * len(lines), shapes)

@@ -19,6 +19,7 @@ from quorate_reports.diagrams.sequence.arrow_routing import (
     home_lane,
     is_stub,
     label_gap,
+    link,
     open_start,
     straight_arrow,
 )
@@ -112,16 +113,14 @@ class _LayoutPass:
             self._place_row(number, by_row.get(number, []))
             rows.append(self.shapes)
             tops.append(max(*self.free, self.row_ys[-1] + HALF_LINE + LABEL_SPACING) + ROW_PADDING - LABEL_SPACING)
-        names = [paragraph(lane.name, self._room(gap), "head") for gap, lane in enumerate(diagram.lanes)]
+        names = [paragraph(lane.name, self.widths[gap], "head") for gap, lane in enumerate(diagram.lanes)]
         for gap, name in enumerate(names):
             self.used[gap] = max(self.used[gap], name.width)
-        title = paragraph("other state" if self.used[-1] else "", self._room(-1), "soft")
+        title = paragraph("other state" if self.used[-1] else "", self.widths[-1], "soft")
         self.used[-1] = max(self.used[-1], title.width)
-        return DiagramLayout(self.width, self.lane_xs, names, self.lefts[-1], title, tops, self.row_ys, rows, self.arrows)
-
-    def _room(self, gap: int) -> float:
-        # The extra half pixel keeps rounding errors from wrapping the label that determined the width.
-        return self.widths[gap] + 0.5
+        return DiagramLayout(
+            self.width, self.lane_xs, names, self.lefts[-1], title, tops, self.row_ys, rows, self.arrows
+        )
 
     def _put(self, gap: int, block: Block, top: float = 0, *, indent: float = 0, align_right: bool = False) -> float:
         """Add a label to a gap, at `top` or else as high as there is room, and return the height of its top."""
@@ -148,7 +147,7 @@ class _LayoutPass:
             self._connect(index, height)
         self.shapes.append(Text("soft", self.number_x, y - 7, row.label))
         self._place_state(number, y)
-        self._put(self.notes_gap, note_label(self.diagram, number, max(self._room(-1), MIN_WRAP)), y - 7)
+        self._put(self.notes_gap, note_label(self.diagram, number, max(self.widths[-1], MIN_WRAP)), y - 7)
         for index in indices:
             if is_stub(arrows[index]):
                 self._place_stub(index, y)
@@ -161,19 +160,19 @@ class _LayoutPass:
         diagram, own = self.diagram, self.diagram.rows[number].lane or 0
         for text in diagram.rows[number].milestones:
             gap = next((gap for gap, lane in enumerate(diagram.lanes) if text.startswith(f"{lane.name} ")), own)
-            self._put(gap, milestone_label(text, self._room(gap)), y - HALF_LINE)
+            self._put(gap, milestone_label(text, self.widths[gap]), y - HALF_LINE)
         if number == len(diagram.rows) - 1 and diagram.loop is not None and not diagram.returns:
-            self._put(own, paragraph("↻ stays here forever", self._room(own), "new bad"), y + HALF_LINE)
+            self._put(own, paragraph("↻ stays here forever", self.widths[own], "new bad"), y + HALF_LINE)
 
     def _place_step(self, row: DiagramRow, arrivals: Sequence[float]) -> float:
         """Place a step's mark, label and calls below the messages that arrive at it, and return its height."""
         lane = row.lane or 0
         # The label of a call is above its arrow, which may point left.
         gap = lane - 1 if row.callee is not None and row.callee < lane else lane
-        label = step_label(row, self._room(gap)) if row.lane is not None or row.failure != "loss" else Block()
+        label = step_label(row, self.widths[gap]) if row.lane is not None or row.failure != "loss" else Block()
         is_cut = row.lane is None and row.failure in ("partition", "heal")
         writes = [other for other in row.writes if other != lane and not arrivals and row.lane is not None]
-        reached = [len(self.lane_xs) - 1] if is_cut else [*row.partners, *writes]
+        reached = [self.diagram.node_lane_count - 1] if is_cut else [*writes, *row.partners]
         y = max(arrivals, default=self.free[lane] + HALF_LINE)
         if reached and arrivals:
             y = max(self.free) + HALF_LINE
@@ -184,16 +183,12 @@ class _LayoutPass:
         x = self.lane_xs[lane]
         for other in reached:
             self._reserve_line(lane, other, y)
-            end = self.lane_xs[other] + (REACH if other < lane else -REACH)
             if is_cut:
                 self.shapes.append(Stroke("cut", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}"))
             elif other == row.callee:
-                self.shapes += straight_arrow("call", x, end, y)
-            elif other in row.partners:
-                ring = Rect("dot hollow", self.lane_xs[other] - 4, y - 4, 8, 8, 4)
-                self.shapes += [Stroke("wire", x, y, f"h{end - x:.0f}"), ring]
+                self.shapes += straight_arrow("call", x, self.lane_xs[other] + (REACH if other < lane else -REACH), y)
             else:
-                self.shapes.append(Stroke("link", x, y, f"h{end - x:.0f}"))
+                self.shapes += link(x, self.lane_xs[other], y, is_write=other not in row.partners)
         if row.lane is not None:
             top = min(arrivals, default=y)
             self.shapes.append(Rect(f"mark {row.highlight}", x - 5, top - 5, 10, y - top + 10, 5))
@@ -206,14 +201,14 @@ class _LayoutPass:
         for lane, values in enumerate(self.diagram.rows[number].lane_values):
             shown = [value for value in values if is_last or value.is_changed]
             if shown:
-                self._put(lane, state_label(shown, self.diagram.lanes[lane].name, self._room(lane)), top)
+                self._put(lane, state_label(shown, self.diagram.lanes[lane].name, self.widths[lane]), top)
 
     def _place_arrival(self, index: int, top: float = 0) -> float:
         """Place the label of a message that reaches a lane, and return the height of the line below the label."""
         arrow = self.diagram.arrows[index]
         gap, home, target = label_gap(arrow), home_lane(arrow), arrow.target or 0
         crossed = range(min(home, target), max(home, target, gap + 1))
-        label = message_label(arrow, self._room(gap))
+        label = message_label(arrow, self.widths[gap])
         y = max(top, *(self.free[other] for other in crossed)) + label.height + 3
         self._put(gap, label, y - label.height - 3, align_right=gap < target)
         self._reserve_line(crossed.start, crossed.stop if home != target or arrow.source is None else home, y)
@@ -235,7 +230,7 @@ class _LayoutPass:
         """Place a message that reaches no lane: a short arrow toward its addressee, followed by its label."""
         arrow = self.diagram.arrows[index]
         gap, side = label_gap(arrow), departure_side(arrow)
-        label = message_label(arrow, self._room(gap) - STUB_WIDTH, self._addressee(arrow))
+        label = message_label(arrow, self.widths[gap] - STUB_WIDTH, self._addressee(arrow))
         top = step_y + HALF_LINE if arrow.end is None else step_y - 7
         y = self._put(gap, label, top, indent=STUB_WIDTH, align_right=side < 0) + 7
         edge = self.lefts[gap] + (self.widths[gap] if side < 0 else 0)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from quorate_reports.diagrams.sequence.arrow_routing import straight_arrow
+from quorate_reports.diagrams.sequence.arrow_routing import link, straight_arrow
 from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
-from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Block, Rect, Shape, Stroke, flow, paragraph
+from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Block, Rect, Shape, flow, paragraph
 
 ARROW_MEANINGS = {
     "received": "delivered",
@@ -47,6 +47,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
     values = [value for row in rows for values in row.lane_values for value in values]
     if any(row.callee is not None for row in rows):
         yield _line(straight_arrow("call", 0, SAMPLE_WIDTH, 7)), "call"
+    if any(partner != row.callee for row in rows for partner in row.partners):
+        yield _line(link(0, SAMPLE_WIDTH - 4, 7, is_write=False)), "takes part"
     statuses = {arrow.status for arrow in diagram.arrows}
     for status, meaning in ARROW_MEANINGS.items():
         if status in statuses:
@@ -63,7 +65,7 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
         yield _swatch("box guess"), "inferred, not reported"
     unprompted = (row for number, row in enumerate(rows) if number not in diagram.incoming_arrows)
     if any(row.lane is not None and set(row.writes) - {row.lane} for row in unprompted):
-        yield _line([Stroke("link", 0, 7, f"h{SAMPLE_WIDTH}")]), "writes"
+        yield _line(link(0, SAMPLE_WIDTH - 3, 7, is_write=True)), "writes"
     if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from math import ceil
 from typing import NamedTuple, TypeAlias
 
 from quorate_reports.diagrams.text_spans import SpanLine, escape_html
@@ -106,9 +107,9 @@ def flow(blocks: Iterable[Block], width: float, spacing: float = 6, line_spacing
 
 def paragraph(text: str, width: float, css: str = "") -> Block:
     """Return `text` wrapped to `width` pixels."""
-    lines = wrap_text(text, int(width / CHAR_PX))
+    lines = wrap_text(text, int(int(width) / CHAR_PX))
     shapes = tuple(Text(css, 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
-    return Block(max(map(text_width, lines), default=0) * CHAR_PX, LINE_HEIGHT * len(lines), shapes)
+    return Block(ceil(max(map(text_width, lines), default=0) * CHAR_PX), LINE_HEIGHT * len(lines), shapes)
 
 
 def framed(content: Block, css: str, padding: float = 5, radius: float = 4) -> Block:

@@ -11,9 +11,10 @@ BASE_CSS = f"""
 .q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
 .q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
 .q .note .new {{ font-weight: 400; }} .q .band {{ fill-opacity: 0.09; }}
-.q .down, .q .link {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
+.q .down {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
 .q .guess, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
-.q .again .wire, .q .wire.again, .q .kept .wire, .q .wire.kept {{ stroke-dasharray: 9 3 2 3; }}
+.q .again .wire, .q .wire.again {{ stroke-dasharray: 9 3 2 3; }}
+.q .kept .wire, .q .wire.kept {{ stroke-dasharray: 12 4; }}
 .q .read .wire, .q .wire.read {{ stroke-dasharray: 1.5 2.5; }}
 """
 
@@ -35,7 +36,8 @@ def _theme_css(p: Palette) -> str:
 .q .soft, .q .old, .q .quiet, .q .place {{ fill: {p.soft}; }} .q .message, .q .fate {{ fill: {p.node}; }}
 .q .life {{ fill: {p.line}; }} .q .down {{ fill: {p.ground}; stroke: {p.soft}; }}
 .q .mark {{ fill: {p.text}; stroke: {p.ground}; }} .q .badge {{ fill: {p.shared_fill}; stroke: {p.line}; }}
-.q .cell {{ stroke: {p.text}; }} .q .dot {{ fill: {p.text}; stroke: {p.text}; }} .q .link {{ stroke: {p.shared}; }}
+.q .cell {{ stroke: {p.text}; }} .q .dot {{ fill: {p.text}; stroke: {p.text}; }}
+.q .link {{ stroke: {p.line}; }} .q .written, .q .band.cycle {{ fill: {p.shared}; }}
 .q .wire {{ stroke: {p.node}; }} .q .tip {{ fill: {p.node}; stroke: {p.node}; }} .q .hollow {{ fill: {p.ground}; }}
 .q .box {{ fill: {p.ground}; stroke: {p.soft}; }} .q .box.fault {{ fill: {p.warn_fill}; stroke: {p.warn}; }}
 .q .apart, .q .cut, .q .stop, .q .ignored .wire, .q .wire.ignored {{ stroke: {p.warn}; }}

@@ -122,8 +122,10 @@ class _SvgWriter:
         return Block(self.width, height, tuple(shapes))
 
     def _row_bands(self) -> Iterator[Shape]:
-        """Yield the backgrounds of the highlighted row and of the rows with a milestone."""
-        tops = self.layout.row_tops
+        """Yield the backgrounds of a lasso's cycle, the highlighted row and the rows with a milestone."""
+        tops, loop = self.layout.row_tops, self.diagram.loop
+        if loop is not None and self.diagram.returns:
+            yield Rect("band cycle", 0, tops[loop + 1], self.width, self.bottom - tops[loop + 1])
         for number, row in enumerate(self.diagram.rows):
             if row.highlight != "plain" or row.milestones:
                 css = "reached" if row.highlight == "plain" else row.highlight
