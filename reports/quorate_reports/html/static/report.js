@@ -56,6 +56,10 @@ class Stepper {
     return root ? [...root.querySelectorAll("[data-row]")] : [];
   }
 
+  currentRow() {
+    return this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
+  }
+
   // Show the step whose row is nearest to the vertical position y.
   choose(y) {
     let best = null;
@@ -103,7 +107,7 @@ class Stepper {
 
   // Highlight the current step in the diagram.
   mark() {
-    const row = this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
+    const row = this.currentRow();
     if (!row) return;
     const box = row.getBBox();
     if (!this.band) {
@@ -122,12 +126,16 @@ class Stepper {
 
   // Scroll the current step's row into view, unless the reader has moved on to the state below the diagram.
   reveal() {
-    const row = this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
+    const split = this.drawing.parentElement;
+    split.classList.add("stepping");
+    split.style.setProperty("--step-height", `${this.steps[0].parentElement.offsetHeight}px`);
+    const row = this.currentRow();
     if (!row || this.drawing.getBoundingClientRect().bottom < innerHeight / 2) return;
     const { top, bottom } = row.getBoundingClientRect();
     const margin = 72; // more than the height of the sticky controls
+    const limit = innerHeight * (split.matches(".two-columns") ? 0.95 : 0.6); // above the sticky step
     if (top < margin) scrollBy({ top: top - margin, behavior: "instant" });
-    else if (bottom > innerHeight) scrollBy({ top: bottom - innerHeight + margin, behavior: "instant" });
+    else if (bottom > limit) scrollBy({ top: Math.min(bottom - limit, top - margin), behavior: "instant" });
   }
 
   filter() {

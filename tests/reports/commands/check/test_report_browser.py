@@ -221,6 +221,9 @@ def test_stepping_keeps_the_current_row_and_the_controls_in_view(visit, tmp_path
     page.keyboard.press("ArrowLeft")
     expect(page.locator('.drawing [data-row="39"]')).to_be_in_viewport()
     expect(page.get_by_role("slider")).to_be_in_viewport()
+    page.get_by_role("slider").press("Home")
+    expect(page.locator('.drawing [data-row="0"]')).to_be_in_viewport()
+    expect(page.locator('.step[data-index="0"] h3')).to_be_in_viewport()
 
 
 def luminance(colour):

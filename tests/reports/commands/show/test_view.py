@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from xml.etree import ElementTree
 
 import pytest
 
@@ -33,6 +34,18 @@ def test_expression_is_shown_in_every_state(quorate, saved):
         out = quorate("show", saved, "--as", shape, "--eval", "m.tm_state == m.TMState.INIT").out
         assert " ".join(out.split()).count("m.TMState.INIT" + sign) == len(values)
     assert quorate("show", saved, "--eval", EXPRESSION, "--format", "mermaid").out.count("m.RMState.PREPARED): ") == 6
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [(), ("--hide", "rm_state"), ("--eval", EXPRESSION)])
+def test_html_page_has_the_same_diagram_as_the_svg(quorate, saved, tmp_path, options):
+    def rows(name):
+        assert quorate("show", saved, *options, "-o", tmp_path / name).code == 0
+        text = (tmp_path / name).read_text(encoding="utf-8")
+        svg = ElementTree.fromstring(text[text.index("<svg") : text.index("</svg>")] + "</svg>")
+        return [list(group.itertext()) for group in svg.iter() if {"data-row", "data-start"} & group.attrib.keys()]
+
+    assert rows("trace.html") == rows("trace.svg") != []
 
 
 def test_expressions_keep_command_line_order(quorate, saved):
