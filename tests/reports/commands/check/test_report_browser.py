@@ -37,7 +37,7 @@ def loop_report(tmp_path, violated, lasso):
 
 def shown(page):
     """Return the indices of the visible steps."""
-    return [int(step.get_attribute("data-index")) for step in page.locator(".step").all() if step.is_visible()]
+    return [int(step.get_attribute("data-index")) for step in page.locator("li.step").all() if step.is_visible()]
 
 
 def variables(page):
@@ -165,7 +165,7 @@ def test_lasso_navigation_wraps_around_loop(visit, loop_report, lasso):
 @pytest.mark.slow
 def test_report_is_readable_without_javascript(visit, report, trace):
     page = visit(report, java_script_enabled=False)
-    assert page.locator(".step:visible").count() == len(trace.steps)
+    assert page.locator("li.step:visible").count() == len(trace.steps)
     assert page.locator(".controls:visible, .tools:visible").count() == 0
     assert page.locator(".drawing [data-row]").count() == len(trace.steps)
     assert page.locator(".properties tbody tr:not(.group):visible").count() == 3

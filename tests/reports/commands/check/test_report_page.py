@@ -168,7 +168,9 @@ def test_html_in_model_strings_is_escaped(violated, trace):
     elements = Elements(text)
     assert len(elements.all("script")) == 2
     assert elements.all("img") == []
-    assert not re.search(r"\b49\b", text.partition("<body>")[2].partition("<script>")[0])
+    # A coordinate in the diagram may be 49 by chance.
+    body = re.sub(r"<(?:path|rect|text|circle)\b[^>]*>", "", text.partition("<body>")[2].partition("<script>")[0])
+    assert not re.search(r"\b49\b", body)
     [embedded_trace] = embedded(text).values()
     assert embedded_trace["steps"] == trace_to_data(hostile)["steps"]
 
