@@ -232,7 +232,7 @@ def test_only_changing_or_deciding_entries_of_a_shared_map_get_lanes():
 def test_value_too_wide_for_a_lane_becomes_side_note():
     trace = queue(("OPEN", (False, False), 0), ("O" * 80, (False, False), 0), reads=("job",))
     assert [lane.name for lane in build_diagram(trace).lanes] == ["w1", "w2"]
-    assert "job: OPEN → " in "".join(drawn(trace).itertext())
+    assert "job:OPEN→" + "O" * 80 in "".join("".join(drawn(trace).itertext()).split())
 
 
 def test_network_changes_shown_by_arrows_are_not_listed(post):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from math import ceil
 
 from quorate_reports.diagrams.palette import SHADE_COUNT
@@ -10,20 +10,21 @@ from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, 
 from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
-    LINE_HEIGHT,
     Block,
     Rect,
     Shape,
-    Text,
     flow,
     framed,
     paragraph,
+    stack,
 )
-from quorate_reports.diagrams.text_spans import change_spans, variable_spans, wrap_spans
+from quorate_reports.diagrams.text_spans import TextSpan, change_spans, variable_spans
 from quorate_reports.text.columns import text_width
 
-MAX_NOTE_LINES = 12
-MAX_FIELD_CHARS = 48
+MAX_NOTES, NOTE_INDENT = 10, 14
+MAX_STATE_WIDTH = 220
+"""The values on a lane wrap at this width, so that the last row does not widen the whole diagram."""
+MAX_FIELD_CHARS = 90
 """A message with longer fields shows only those that distinguish it from the other messages."""
 STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
 DOT_SIZE = 10
@@ -42,7 +43,8 @@ def step_label(row: DiagramRow, width: float) -> Block:
 
 def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Block:
     """Return a message's type and fields, and what became of it unless it was simply delivered."""
-    fields = arrow.fields if text_width(arrow.fields) <= MAX_FIELD_CHARS else arrow.short_fields
+    is_shortened = arrow.status == "kept" or text_width(arrow.fields) > MAX_FIELD_CHARS
+    fields = arrow.short_fields if is_shortened else arrow.fields
     parts = [
         paragraph(arrow.tag, width, "message"),
         paragraph(f"to {addressee}" if addressee else "", width, "message"),
@@ -63,7 +65,7 @@ def shade_class(value: LaneValue | Cell) -> str:
 def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> Block:
     """Return the values of one lane side by side, with the enum that colors the lane first."""
     ordered = sorted(values, key=lambda value: value.kind != "enum")
-    return flow((_value_label(value, lane_name, width) for value in ordered), width)
+    return flow((_value_label(value, lane_name, width) for value in ordered), min(width, MAX_STATE_WIDTH))
 
 
 def _value_label(value: LaneValue, lane_name: str, width: float) -> Block:
@@ -107,12 +109,16 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
     entries = [change_spans(change) for change in row.changes]
     if number or diagram.shows_initial_state:
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
-    # Spans are wrapped by length, so allow for double-width characters.
-    has_wide_text = any(text_width(text) > len(text) for spans in entries for text, _ in spans)
-    columns = int(width / CHAR_PX) // (2 if has_wide_text else 1)
-    lines = [line for spans in entries for line in wrap_spans(spans, columns)]
-    if len(lines) > MAX_NOTE_LINES:
-        lines[MAX_NOTE_LINES - 1 :] = [((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
-    longest = max((text_width("".join(text for text, _ in line).rstrip()) for line in lines), default=0)
-    shapes = tuple(Text("note", 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
-    return Block(ceil(longest * CHAR_PX), LINE_HEIGHT * len(lines), shapes)
+    if len(entries) > MAX_NOTES:
+        entries[MAX_NOTES - 1 :] = [[(f"… {len(entries) - MAX_NOTES + 1} more", "place")]]
+    return stack(_note(spans, width) for spans in entries)
+
+
+def _note(spans: Sequence[TextSpan], width: float) -> Block:
+    """Return a variable's path and its value or change, which is indented below the path if both do not fit."""
+    path = paragraph("".join(text for text, style in spans if style == "place").rstrip(), width, "soft")
+    text = "".join(text for text, style in spans if style != "place")
+    if path.width + CHAR_PX + ceil(text_width(text) * CHAR_PX) <= width:
+        return flow([path, paragraph(text, width)], width, CHAR_PX)
+    value = paragraph(text, width - NOTE_INDENT)
+    return stack([path, Block(value.width + NOTE_INDENT, value.height, tuple(value.at(NOTE_INDENT, 0)))])

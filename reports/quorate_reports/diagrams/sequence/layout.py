@@ -73,9 +73,12 @@ def compute_layout(diagram: SequenceDiagram, max_width: float = MAX_WIDTH) -> Di
     natural = _LayoutPass(diagram, tracks, [MAX_WRAP] * (len(diagram.lanes) + 1))
     natural.run()
     available = max_width - (natural.width - sum(natural.widths))
-    limits = range(MAX_WRAP, MIN_WRAP, -2)
-    limit = next((limit for limit in limits if sum(min(w, limit) for w in natural.used) <= available), MIN_WRAP)
-    return _LayoutPass(diagram, tracks, [min(width, limit) for width in natural.used]).run()
+    *gaps, notes = natural.used
+    for limit in range(MAX_WRAP, MIN_WRAP - 1, -2):
+        widths = [*(min(width, limit) for width in gaps), min(notes, limit * 4 // 3)]
+        if sum(widths) <= available:
+            break
+    return _LayoutPass(diagram, tracks, widths).run()
 
 
 class _LayoutPass:
@@ -147,7 +150,7 @@ class _LayoutPass:
             self._connect(index, height)
         self.shapes.append(Text("soft", self.number_x, y - 7, row.label))
         self._place_state(number, y)
-        self._put(self.notes_gap, note_label(self.diagram, number, max(self.widths[-1], MIN_WRAP)), y - 7)
+        self._put(self.notes_gap, note_label(self.diagram, number, self.widths[-1]), y - 7)
         for index in indices:
             if is_stub(arrows[index]):
                 self._place_stub(index, y)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from math import ceil
 from typing import NamedTuple, TypeAlias
 
-from quorate_reports.diagrams.text_spans import SpanLine, escape_html
+from quorate_reports.diagrams.text_spans import escape_html
 from quorate_reports.text.columns import text_width
 
 CHAR_PX = 7.25
@@ -23,15 +23,11 @@ class Text(NamedTuple):
     css: str
     x: float
     y: float
-    content: str | SpanLine
+    content: str
 
     def to_svg(self) -> str:
-        if isinstance(self.content, str):
-            inner = escape_html(self.content)
-        else:
-            inner = "".join(f'<tspan class="{style}">{escape_html(text)}</tspan>' for text, style in self.content)
         css = f' class="{self.css}"' if self.css else ""
-        return f'<text{css} x="{self.x:.0f}" y="{self.y + BASELINE:.0f}" xml:space="preserve">{inner}</text>'
+        return f'<text{css} x="{self.x:.0f}" y="{self.y + BASELINE:.0f}">{escape_html(self.content)}</text>'
 
 
 class Rect(NamedTuple):

@@ -10,7 +10,7 @@ BASE_CSS = f"""
 .q .head, .q .new, .q .step, .q .inverse, .q .fate {{ font-weight: 600; }}
 .q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
 .q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
-.q .note .new {{ font-weight: 400; }} .q .band {{ fill-opacity: 0.09; }}
+.q .band {{ fill-opacity: 0.09; }}
 .q .down {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
 .q .guess, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
 .q .again .wire, .q .wire.again {{ stroke-dasharray: 9 3 2 3; }}
@@ -33,7 +33,7 @@ def _shade_css(p: Palette) -> str:
 def _theme_css(p: Palette) -> str:
     return f"""
 .q text {{ fill: {p.text}; }} .q .ground {{ fill: {p.ground}; }} .q .inverse {{ fill: {p.ground}; }}
-.q .soft, .q .old, .q .quiet, .q .place {{ fill: {p.soft}; }} .q .message, .q .fate {{ fill: {p.node}; }}
+.q .soft {{ fill: {p.soft}; }} .q .message, .q .fate {{ fill: {p.node}; }}
 .q .life {{ fill: {p.line}; }} .q .down {{ fill: {p.ground}; stroke: {p.soft}; }}
 .q .mark {{ fill: {p.text}; stroke: {p.ground}; }} .q .badge {{ fill: {p.shared_fill}; stroke: {p.line}; }}
 .q .cell {{ stroke: {p.text}; }} .q .dot {{ fill: {p.text}; stroke: {p.text}; }}

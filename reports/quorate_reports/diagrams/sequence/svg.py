@@ -73,8 +73,9 @@ class _SvgWriter:
         size = f'viewBox="0 0 {self.width:.0f} {height:.0f}" width="{self.width:.0f}" height="{height:.0f}"'
         if not self.standalone:
             size += f' style="display:block;max-width:100%;min-width:{self.width * MIN_SCALE:.0f}px;height:auto"'
+        css = "q witness" if diagram.is_witness else "q"
         lines = [
-            f'<svg xmlns="http://www.w3.org/2000/svg" class="q{" witness" * diagram.is_witness}" {size} role="img">',
+            f'<svg xmlns="http://www.w3.org/2000/svg" class="{css}" {size} role="img" xml:space="preserve">',
             f"<title>{escape_html(diagram.headline)}</title>",
             f"<style>{DIAGRAM_CSS}</style>",
             '<rect class="ground" width="100%" height="100%"/>',
