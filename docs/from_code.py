@@ -19,8 +19,8 @@ from quorate.analyses.repair.results import MendResult
 from quorate.analyses.show.results import StateGraph
 from quorate.codegen.packing.layout import LayoutReport
 from quorate.data import results, trace, verdict
-from quorate.execution.explain_property import Reason
 from quorate.execution.explain_step import Attempt
+from quorate.execution.reason import Reason
 from quorate.execution.rerun_outcome import Rerun
 from quorate_reports.cli.command_table import COMMAND_GROUPS, COMMANDS
 from quorate_reports.cli.help import write_command_help

@@ -128,6 +128,18 @@ def test_opposite_lock_order_deadlocks_after_two_statements_each(quorate, comman
     assert [item["name"] for item in report["properties"]] == ["both_rows", "no deadlock"]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["Opposite", "OppositeOnMySQL"])
+def test_deadlock_names_each_waiting_client_its_lock_and_the_holder(quorate, name):
+    trace = json.loads(quorate("check", f"db.py:{name}", "--deadlock", "--format", "json").out)["trace"]
+    locked = {text: number for number, step in enumerate(trace["steps"]) for text in step.get("milestones", ())}
+    for waiter, row, holder in (("left", 2, "right"), ("right", 1, "left")):
+        [reason] = [text for text in trace["reasons"] if text.startswith(f"{waiter} waits")]
+        assert f"the lock on rows id={row}" in reason
+        assert reason.endswith(f"held by {holder} since step {locked[f'{holder} locks rows id={row}']}.")
+    assert sorted(trace["decided_by"]) == [["rows", "1"], ["rows", "2"]]
+
+
 def test_saved_deadlock_reproduces(quorate):
     quorate("check", "db.py:Opposite", "--deadlock")
     assert quorate("show", "--model", "db.py:Opposite").code == Exit.DEADLOCK

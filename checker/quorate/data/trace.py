@@ -131,7 +131,7 @@ class Trace(Renderable, Sequence["Step"]):
     `loop` is the index of the state at which the loop of a lasso starts. Either the last step returns to that state,
     which then appears twice, or it is the last state and the execution stutters there. `is_stuck` means that no step is
     enabled in the last state. `reasons` explain the violation, if known, and `decided_by` lists the parts of the state
-    that they mention. `lanes` names the participating nodes in order. `reproduce` is a command that finds the trace
+    that decide it. `lanes` names the participating nodes in order. `reproduce` is a command that finds the trace
     again, and `source` identifies the model. `doc` is the property's docstring, and `reads` lists the variables that it
     reads. The `hidden` variables are stored, but displayed only on request. `diagram_variables` is the model's
     choice of the variables that a sequence diagram draws, if it makes one.

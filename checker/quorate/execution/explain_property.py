@@ -11,12 +11,12 @@ from __future__ import annotations
 import ast
 import builtins
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
-from quorate.data.trace import VIOLATED_HEADING, StatePath, Trace
+from quorate.data.trace import StatePath
 from quorate.execution.deciding_cells import counted_bindings, find_reads, with_sources
 from quorate.execution.expression_text import SourcePrinter, loop_variables, parenthesize_operand
 from quorate.execution.expression_values import (
@@ -28,6 +28,7 @@ from quorate.execution.expression_values import (
     show_value,
     try_eval,
 )
+from quorate.execution.reason import ALL_TRUE, NONE_TRUE, Reason
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
 from quorate.execution.violation_parts import (
@@ -49,106 +50,10 @@ from quorate.language.state import State
 MAX_HELPER_DEPTH = 8
 MAX_EXAMINED_BINDINGS = 200
 """The number of bindings that one explanation examines in quantifiers that have no witness."""
-MAX_INLINE_LENGTH = 60
-"""The maximum length in characters of a negated `and` or `or` that is printed on one line."""
-BOOLEAN_REMARKS = ("it is True", "it is False")
 ATOMIC_NODES = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.Constant)
 """Expression types that need no parentheses when they are substituted for a name."""
-NONE_TRUE, ALL_TRUE = "true for no choice", "true for every choice"
 _NAME = ast.Name("x")
 _NOT = ast.UnaryOp(ast.Not(), _NAME)
-
-
-@dataclass(frozen=True)
-class Reason:
-    """An explanation: a tree of the subexpressions that decided the value of an expression.
-
-    `text` is the expression with bound variables replaced by their values, and `remark` describes the values read.
-    `bindings` is a quantifier's witness, and `whole` its full text. `parts` explain the operands, which `word` joins;
-    `denied` replaces them under a `not`. `reads` lists the state locations read. `evidence` holds the
-    conditions that can be evaluated in other states, to find milestones.
-    """
-
-    text: str
-    remark: str = ""
-    word: str = "and"
-    bindings: tuple[tuple[str, str], ...] = ()
-    parts: tuple[Reason, ...] = ()
-    reads: tuple[StatePath, ...] = ()
-    whole: str = ""
-    denied: tuple[Reason, ...] = ()
-    evidence: Evidence = field(default_factory=Evidence, compare=False, repr=False)
-
-    def places(self) -> tuple[StatePath, ...]:
-        """Return the state locations that decided the value, without duplicates."""
-        return tuple(dict.fromkeys((*self.reads, *(location for part in self.parts for location in part.places()))))
-
-    def in_short(self) -> str:
-        """Format only this condition, without quantifier bindings or sub-explanations, to embed in a larger one."""
-        if self.whole or self.parts:
-            return self.whole or self.text
-        return self.text if self.remark in BOOLEAN_REMARKS else self._with_remark()
-
-    def line(self) -> str:
-        """Format the explanation as one line: the bindings, then the deciding conditions."""
-        prefix = ", ".join(f"{name} = {value}" for name, value in self.bindings)
-        inner = f" {self.word} ".join(part.line() for part in self.parts) if self.parts else self._with_remark()
-        return f"{prefix}: {inner}" if prefix else inner
-
-    def is_forbidden_conjunction(self) -> bool:
-        """Return True if the explanation is that several conditions hold together, though they must not."""
-        inner = self
-        while len(inner.parts) == 1:
-            inner = inner.parts[0]
-        return bool(inner.denied) and inner.word == "and"
-
-    def lines(self) -> list[str]:
-        """Format the explanation with one line per deciding condition, preceded by the bindings."""
-        inner, bindings = self, list(self.bindings)
-        while len(inner.parts) == 1:
-            inner = inner.parts[0]
-            bindings += inner.bindings
-        prefix = ", ".join(f"{name} = {value}" for name, value in bindings)
-        if inner.denied and len(inner.text) > MAX_INLINE_LENGTH:
-            # A conjunction has parts only if it is true, and a disjunction only if it is false.
-            if inner.word == "and":
-                heading = f"{VIOLATED_HEADING}{f' for {prefix},' if prefix else ''} because all of these hold:"
-            else:
-                heading = f"{prefix}{': ' if prefix else ''}none of these hold:"
-            return [heading, *(part.line() for part in inner.denied)]
-        if not inner.parts:
-            return [self.line()]
-        return [*([f"{prefix}:"] if prefix else []), *(part.line() for part in inner.parts)]
-
-    def negated(self) -> Reason:
-        """Return the explanation of the negated expression."""
-        return replace(self._negated_text(), evidence=self.evidence)
-
-    def _negated_text(self) -> Reason:
-        source = self.whole and f"not {parenthesize_operand(self.whole, _NOT)}"
-        if self.bindings:
-            return replace(self, parts=tuple(part.negated() for part in self.parts), whole=source)
-        if self.denied:
-            return Reason(self.text.removeprefix("not "), word=self.word, parts=self.denied)
-        if self.parts:
-            inner = f" {self.word} ".join(part.in_short() for part in self.parts)
-            return Reason(f"not ({inner})", word=self.word, reads=self.places(), denied=self.parts)
-        # "it is True" would describe the operand of the `not`, so drop it.
-        remark = "" if self.remark in BOOLEAN_REMARKS else self.remark
-        if self.whole:
-            old, new = (NONE_TRUE, ALL_TRUE) if remark.startswith(NONE_TRUE) else (ALL_TRUE, NONE_TRUE)
-            remark = new + remark.removeprefix(old)
-        return replace(self, text=f"not {parenthesize_operand(self.text, _NOT)}", remark=remark, whole=source)
-
-    def _with_remark(self) -> str:
-        return f"{self.text} ({self.remark})" if self.remark else self.text
-
-
-def with_explanation(trace: Trace, reason: Reason | None, *notes: str) -> Trace:
-    """Return the trace with the explanation of its violation and any further notes attached."""
-    if reason is None:
-        return replace(trace, reasons=notes)
-    return replace(trace, reasons=(*reason.lines(), *notes), decided_by=reason.places())
 
 
 def explain_property(prop: Property, *states: Any) -> Reason | None:

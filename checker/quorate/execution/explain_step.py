@@ -12,11 +12,12 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, Span
 from quorate.data.trace import Fault
-from quorate.execution.explain_property import Explainer, Reason
+from quorate.execution.explain_property import Explainer
 from quorate.execution.expression_text import SourcePrinter
 from quorate.execution.expression_values import EvalFailure, show_value, try_eval
 from quorate.execution.missing_guard_hints import with_hint
 from quorate.execution.partial_state_match import mismatched_names
+from quorate.execution.reason import Reason
 from quorate.execution.step_patterns import parse_step_patterns, resolve_step
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.display_hints import recorded_step_title

@@ -11,7 +11,8 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from quorate.execution.explain_property import Reason, explain_property
+from quorate.execution.explain_property import explain_property
+from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from quorate.data.trace import VIOLATED_HEADING, Trace
-from quorate.execution.explain_property import Reason
+from quorate.execution.reason import Reason
 from quorate.execution.violation_parts import ViolationPart
 from quorate.language.model import Model
 

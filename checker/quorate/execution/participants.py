@@ -12,12 +12,12 @@ from typing import Any
 
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
-from quorate.execution.explain_property import Reason, with_explanation
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
 from quorate.execution.milestones import with_milestones
 from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
+from quorate.execution.reason import Reason, with_explanation
 from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model

@@ -12,12 +12,13 @@ from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.conformance import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
-from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.explain_property import explain_property
 from quorate.execution.explain_step import explain_error
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.execution.reason import Reason, with_explanation
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,

@@ -12,11 +12,12 @@ from itertools import pairwise
 from quorate.codegen.kernel import Kernel
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
-from quorate.execution.explain_property import Reason, explain_property
+from quorate.execution.explain_property import explain_property
 from quorate.execution.explain_step import attempt_step, find_condition_fault
 from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import find_step_between, violated_constraint
 from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model

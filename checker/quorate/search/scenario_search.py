@@ -20,9 +20,10 @@ from quorate.data.reasons.vacuous import ScenarioStepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
-from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.explain_property import explain_property
 from quorate.execution.milestones import with_milestones
 from quorate.execution.property_read_set import with_property_info
+from quorate.execution.reason import Reason, with_explanation
 from quorate.execution.step_patterns import parse_step_patterns
 from quorate.language.model import Model
 from quorate.language.parsing.steps import ParsedCall

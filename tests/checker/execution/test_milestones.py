@@ -4,7 +4,23 @@ from enum import Enum
 
 import pytest
 
-from quorate import Int, Map, Model, Node, Option, Record, Seq, Set, action, invariant, milestone, step_invariant
+from quorate import (
+    Bool,
+    Int,
+    Map,
+    Model,
+    Node,
+    Option,
+    Record,
+    Seq,
+    Set,
+    action,
+    check,
+    eventually,
+    invariant,
+    milestone,
+    step_invariant,
+)
 from quorate.data.errors import DeclarationError
 from quorate.execution.explain_property import explain_property
 from quorate.execution.native_run import Execution
@@ -198,3 +214,28 @@ def test_invalid_milestone_text_is_refused(text):
 def test_milestone_on_an_action_is_refused():
     with pytest.raises(DeclarationError, match="only to a helper method or a property"):
         milestone("ticks")(action()(lambda self: None))
+
+
+class Seesaw(Model):
+    """After the first step, 1 and 2 are up in turn. 3 is always up."""
+
+    N = Int(1, 3)
+    up = Map(N, Bool(), init=True)
+    started = Bool(init=False)
+
+    @action(fair="weak")
+    def flip(self):
+        self.up[2] = self.up[1]
+        self.up[1] = not self.up[1]
+        self.started = True
+
+    @eventually
+    def all_up(self):
+        return self.started and all(self.up[n] for n in self.N)
+
+
+@pytest.mark.slow
+def test_lasso_names_the_cells_that_keep_the_goal_false_in_each_state_of_the_loop():
+    trace = check(Seesaw, z3_time=0).verdict.trace
+    assert set(trace.decided_by) == {("up", "1"), ("up", "2")}
+    assert not any(step.milestones for step in trace.steps)

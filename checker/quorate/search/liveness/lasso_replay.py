@@ -15,10 +15,11 @@ from quorate.data.reasons.trace_notes import (
     describe_note,
 )
 from quorate.data.trace import Trace
-from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.explain_property import explain_property
 from quorate.execution.explain_step import find_condition_fault
 from quorate.execution.expression_values import show_value
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
+from quorate.execution.reason import Reason, with_explanation
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.language.generated_steps import step_label
 from quorate.language.model import Model
