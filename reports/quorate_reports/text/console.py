@@ -39,7 +39,7 @@ def _ascii_fallback(error: UnicodeError) -> tuple[str | bytes, int]:
         return os.fsencode(chars[0]) if sys.getfilesystemencodeerrors() == "surrogateescape" else b"?", error.start + 1
     substitutes = {"→": "->", "…": "...", "·": "-", "✗": "x", "✓": "+", "×": "x"}
     # Diagram symbols map to single characters, to preserve alignment.
-    substitutes |= dict(zip("│╎─┄╌┼├┤┌╮▶▷◀◁■●○◇↺▆", "|:---+||+.>><<#*o?@#", strict=True))
+    substitutes |= dict(zip("│╎─┄╌┼├┤┌╮▶▷◀◁■●○◇◆↺▆", "|:---+||+.>><<#*o?*@#", strict=True))
     return "".join(substitutes.get(c) or c.encode("ascii", "backslashreplace").decode() for c in chars), error.end
 
 
