@@ -9,8 +9,8 @@ import pytest
 from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, Record, Seq, Set, action
 from quorate.data.lenient_parsing import match_name, normalize_name, parse_bool, parse_int
 from quorate.data.trace_values import to_python
-from quorate.execution.explain_property import show_value as shown
 from quorate.execution.explain_step import why
+from quorate.execution.expression_values import show_value as shown
 from quorate.execution.partial_state_match import partially_matches
 from quorate.language.parsing.steps import parse_printed_steps
 from quorate.language.parsing.values import CoercionError, coerce_value
