@@ -10,6 +10,9 @@ from quorate.data.trace import Trace
 from quorate_reports.diagrams.sequence.diagram import Highlight, SequenceDiagram, build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_inline_svg
 
+EXPLORER_WIDTH = 860
+"""The room for the diagram beside the explorer's list of steps, in a window of 1280 pixels."""
+
 
 def diagram_to_inline_svg(diagram: SequenceDiagram) -> Markup:
     """Render a sequence diagram as inline SVG. The elements of a step carry its number in `data-row`."""
@@ -22,4 +25,4 @@ def walk_to_inline_svg(trace: Trace, *, is_violation: bool) -> Markup:
     diagram = build_diagram(trace)
     highlight: Highlight = "bad" if is_violation else "here"
     rows = (*diagram.rows[:-1], replace(diagram.rows[-1], highlight=highlight))
-    return diagram_to_inline_svg(replace(diagram, rows=rows))
+    return Markup(sequence_to_inline_svg(replace(diagram, rows=rows), EXPLORER_WIDTH))

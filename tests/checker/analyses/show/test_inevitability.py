@@ -5,7 +5,19 @@ from collections import Counter
 
 import pytest
 
-from quorate import Int, Model, action, check, constraint, invariant, require, state_graph, step_invariant, within
+from quorate import (
+    Int,
+    Model,
+    action,
+    check,
+    constraint,
+    invariant,
+    process,
+    require,
+    state_graph,
+    step_invariant,
+    within,
+)
 from quorate.analyses.show.inevitability import Inevitability, find_inevitable_step
 from quorate.data.trace import StepData, Trace
 
@@ -130,3 +142,26 @@ def test_state_graph_reports_the_step_or_why_it_is_undecided(tmp_path):
     graph = state_graph(ConstrainedSlope, around=trace, cache_dir=tmp_path)
     assert graph.inevitable_after is None
     assert "a bound prunes some executions" in graph.notes[0]
+
+
+class Gamble(Model):
+    """The process blocks forever if it chooses 1, and otherwise terminates."""
+
+    Side = Int(0, 1)
+    choice = Int(0, 1, init=0)
+
+    @process
+    def play(self):
+        side = yield "choose", self.Side
+        self.choice = side
+        yield "approach"
+        yield "finish"
+        require(self.choice == 0)
+
+
+@pytest.mark.slow
+def test_termination_of_all_processes_avoids_a_deadlock(tmp_path):
+    trace = check(Gamble, deadlock=True, cache_dir=tmp_path).trace
+    graph = state_graph(Gamble, around=trace, radius=0, cache_dir=tmp_path)
+    assert graph.inevitable_after == 1
+    assert [node.violates for node in graph.nodes] == [(), (), ("deadlock",)]
