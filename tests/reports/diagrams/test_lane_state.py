@@ -94,6 +94,12 @@ def test_records_are_split_into_their_changing_fields():
     ]
 
 
+def test_a_wide_value_is_drawn_only_if_it_decides_the_verdict():
+    trace = trace_of({"seen": [{"#set": []}, {"#set": list(range(20))}]}, reads=("seen",))
+    assert not final_values(trace)
+    assert final_values(replace(trace, decided_by=(("seen", "s1"),)))["seen"].is_blamed
+
+
 def test_at_most_one_value_colors_a_lane():
     values = final_values(trace_of({"up": [True, False], "role": ["A", "B"]}, reads=("up", "role")))
     assert [value.kind for value in values.values()] == ["text", "enum"]

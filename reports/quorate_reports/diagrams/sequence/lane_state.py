@@ -27,8 +27,8 @@ MAX_CONTEXT_LANES = 3
 MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
-MAX_ROW_WIDTH = 140
-"""The characters that the nodes share for a value that cannot be split."""
+MAX_DECIDING_WIDTH = 140
+"""The limit for a value on a node's lane that decides the verdict and cannot be split."""
 
 
 class LaneState:
@@ -105,7 +105,8 @@ class LaneState:
                     parts.setdefault(part.label, []).append(part)
         if parts:
             return [smaller for part in parts.values() for smaller in self._split(part)]
-        width = max(MAX_VALUE_WIDTH, MAX_ROW_WIDTH // max(1, len(group)))
+        decides = any(tracked.deciding_parts(self._trace.decided_by) for tracked in group)
+        width = MAX_DECIDING_WIDTH if decides else MAX_VALUE_WIDTH
         is_kept = all(tracked.variable in self._requested or self._fits(tracked, width) for tracked in group)
         return [group] if group and is_kept else []
 
