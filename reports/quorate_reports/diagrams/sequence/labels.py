@@ -55,7 +55,7 @@ def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Blo
 
 
 def milestone_label(text: str, width: float) -> Block:
-    return framed(paragraph(f"★ {text}", width - 14, "inverse"), "milestone", 7)
+    return framed(paragraph(f"◆ {text}", width - 14, "inverse"), "milestone", 7)
 
 
 def shade_class(value: LaneValue | Cell) -> str:

@@ -66,8 +66,8 @@ def test_only_and_hide_filter_variables(quorate, saved):
     assert {tuple(state) for state in only} == {("rm_state", "tm_state")}
     rest = states(quorate("show", saved, "--hide", "rm_state", "--format", "json"))
     assert {tuple(state) for state in rest} == {("tm_state", "tm_prepared", "network")}
-    # The explanation of the violation still mentions the variable.
-    assert quorate("show", saved, "--hide", "rm_state", "--format", "svg").out.count("rm_state") == 2
+    assert "rm_state" in quorate("show", saved, "--format", "svg").out
+    assert "rm_state" not in quorate("show", saved, "--hide", "rm_state", "--format", "svg").out
 
 
 def test_hiding_network_keeps_message_arrows(quorate, saved):
