@@ -65,6 +65,11 @@ def type_label(model: Any, text: str) -> str:
     return re.sub(r"\b_(Place|Client)\b", lambda name: "position" if name[1] == "Place" else "client", text)
 
 
+def is_possible_step(label: str) -> bool:
+    """Return True if a step's label names something that a database server may do, rather than the model's own code."""
+    return label.startswith("possible ")
+
+
 def removed_step_label(action: str) -> str:
     """Return the name that reports use for an action that a model with transactions no longer has."""
     verbs = "begin|step|turn|commit|select_for_update|select|insert|update|delete|advisory_lock"

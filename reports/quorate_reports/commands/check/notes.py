@@ -8,6 +8,7 @@ from quorate.data.errors import Diagnostic
 from quorate.data.reasons.advice import AdviceNote, ExpectedViolationMissed, MissingDecorator, UntakenActions
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, HoldsWithinBounds
+from quorate.language.generated_steps import is_possible_step
 from quorate_reports.text.values import format_parameters
 
 if TYPE_CHECKING:
@@ -34,8 +35,7 @@ def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationM
 def untaken_actions_note(result: CheckResult) -> UntakenActions | None:
     """Return a note on the actions that a passing check never took, except those that a parameter disables."""
     labels = (action.label for action in result.actions if not action.generated and not action.is_off)
-    # The possible steps of a transaction are the database's, so the author cannot act on them.
-    names = tuple(label for label in labels if not label.startswith("possible "))
+    names = tuple(label for label in labels if not is_possible_step(label))
     return UntakenActions(names) if names and _has_passed(result) else None
 
 

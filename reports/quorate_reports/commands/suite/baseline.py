@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import UsageError
-from quorate.language.generated_steps import removed_step_label
+from quorate.language.generated_steps import is_possible_step, removed_step_label
 from quorate_reports.commands.suite import legacy_config
 from quorate_reports.commands.suite.config import read_toml
 from quorate_reports.commands.suite.runner import BaselineCounts
@@ -140,7 +140,8 @@ def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     for action in dict.fromkeys((*old.actions, *new.actions)):
         before, after = old.actions.get(action), new.actions.get(action)
         name = removed_step_label(action) if new.labels and after is None else new.labels.get(action, action)
-        if before == after:
+        # A possible step that never fires changes no behavior, and an older baseline may not list it.
+        if before == after or (before is None and after is not None and not after[1] and is_possible_step(name)):
             continue
         if before is None:
             yield f"action {name} is new"
