@@ -52,6 +52,7 @@ def classes(element, tag="rect"):
 def election():
     follower, leader = value("role", "enum", "FOLLOWER"), value("role", "enum", "LEADER", shade=1)
     log = value("log", "sequence", cells=[Cell("1", 0, True, False), Cell("2", 1, True, True)], is_blamed=True)
+    log = replace(log, cell_fields=("term",))
     votes = value("votes", "node_set", cells=[Cell("s1", 0, True, False), Cell("s2", 0, False, False)])
     term, still = value("term", "number", "7"), replace(follower, is_changed=False)
     old = [replace(each, is_changed=False) for each in (leader, term)]
@@ -84,7 +85,15 @@ def test_only_deciding_cells_are_marked(election):
 def test_legend_explains_only_what_is_drawn(election):
     legend = [text.text for text in ET.fromstring(sequence_to_svg(election)).findall(f"{SVG}text")][2:]
     dots = "in the set or not, in the order s1, s2"
-    assert legend == ["role:", "FOLLOWER", "LEADER", "call", dots, "decides the violation"]
+    assert legend == [
+        "role:",
+        "FOLLOWER",
+        "LEADER",
+        "call",
+        "term of each element of log",
+        dots,
+        "decides the violation",
+    ]
 
 
 def test_call_has_an_arrowhead(election):

@@ -41,6 +41,8 @@ class LaneValue:
     shade: int = 0
     is_changed: bool = False
     is_blamed: bool = False
+    cell_fields: tuple[str, ...] = ()
+    """The record fields that each cell of a sequence shows."""
 
 
 class ValueStyle:
@@ -68,7 +70,8 @@ class ValueStyle:
         is_changed = tracked.changes_at(row) if row else self.kind == "enum" or not is_blank(data)
         inner = tracked.deciding_parts(deciding)
         shade = self._shades[text] if self.kind == "enum" else 0
-        return LaneValue(tracked.label, self.kind, text, self._cells(data, inner), shade, is_changed, bool(inner))
+        cells, fields = self._cells(data, inner), tuple(self._fields) if self.kind == "sequence" else ()
+        return LaneValue(tracked.label, self.kind, text, cells, shade, is_changed, bool(inner), fields)
 
     def _cells(self, data: Data, deciding: Sequence[StatePath]) -> tuple[Cell, ...]:
         elements, keys = _elements(data), {path[0] if path else "" for path in deciding}

@@ -66,13 +66,13 @@ class DiagramLayout:
     arrows: Sequence[Sequence[Shape]]
 
 
-def compute_layout(diagram: SequenceDiagram, max_width: float = MAX_WIDTH) -> DiagramLayout:
-    """Lay out a diagram, wrapping its widest labels if it would be wider than `max_width`."""
+def compute_layout(diagram: SequenceDiagram) -> DiagramLayout:
+    """Lay out a diagram, wrapping its widest labels if it would be wider than `MAX_WIDTH`."""
     tracks = Tracks(diagram.arrows)
     # The first pass only measures. Each gap then gets the width of its widest label, up to a common limit.
     natural = _LayoutPass(diagram, tracks, [MAX_WRAP] * (len(diagram.lanes) + 1))
     natural.run()
-    available = max_width - (natural.width - sum(natural.widths))
+    available = MAX_WIDTH - (natural.width - sum(natural.widths))
     *gaps, notes = natural.used
     for limit in range(MAX_WRAP, MIN_WRAP - 1, -2):
         widths = [*(min(width, limit) for width in gaps), min(notes, limit * 4 // 3)]
@@ -165,7 +165,7 @@ class _LayoutPass:
             gap = next((gap for gap, lane in enumerate(diagram.lanes) if text.startswith(f"{lane.name} ")), own)
             self._put(gap, milestone_label(text, self.widths[gap]), y - HALF_LINE)
         if number == len(diagram.rows) - 1 and diagram.loop is not None and not diagram.returns:
-            self._put(own, paragraph("↻ stays here forever", self.widths[own], "new bad"), y + HALF_LINE)
+            self._put(own, paragraph("↻ the run stays here forever", self.widths[own], "new bad"), y + HALF_LINE)
 
     def _place_step(self, row: DiagramRow, arrivals: Sequence[float]) -> float:
         """Place a step's mark, label and calls below the messages that arrive at it, and return its height."""

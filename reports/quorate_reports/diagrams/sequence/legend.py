@@ -9,6 +9,7 @@ from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
 from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Block, Rect, Shape, flow, paragraph
+from quorate_reports.text.values import printable
 
 ARROW_MEANINGS = {
     "received": "delivered",
@@ -54,6 +55,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
         if status in statuses:
             wire, head = straight_arrow(status, 0, SAMPLE_WIDTH, 7)
             yield _line([wire._replace(css=f"wire {status.replace(' ', '-')}"), head]), meaning
+    for variable, fields in {value.variable: value.cell_fields for value in values if value.cell_fields}.items():
+        yield _swatch("cell shade0", radius=0), printable(f"{', '.join(fields)} of each element of {variable}")
     node_sets = (value.cells for value in values if value.kind == "node_set" and value.cells)
     for nodes in dict.fromkeys(", ".join(cell.text for cell in cells) for cells in node_sets):
         dots = [node_dot(Cell("", 0, is_filled, False)) for is_filled in (True, False)]
@@ -74,5 +77,5 @@ def _line(shapes: Sequence[Shape]) -> Block:
     return Block(SAMPLE_WIDTH, LINE_HEIGHT, tuple(shapes))
 
 
-def _swatch(css: str) -> Block:
-    return Block(12, LINE_HEIGHT, (Rect(css, 0, 1, 12, 12, 3),))
+def _swatch(css: str, radius: int = 3) -> Block:
+    return Block(12, LINE_HEIGHT, (Rect(css, 0, 1, 12, 12, radius),))
