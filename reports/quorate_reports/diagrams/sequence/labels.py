@@ -10,9 +10,9 @@ from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, 
 from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
-    Block,
     Rect,
     Shape,
+    ShapeBlock,
     flow,
     framed,
     paragraph,
@@ -30,7 +30,7 @@ STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
 DOT_SIZE = 10
 
 
-def step_label(row: DiagramRow, width: float) -> Block:
+def step_label(row: DiagramRow, width: float) -> ShapeBlock:
     """Return a step's title or call. Injected faults and inferred steps are framed."""
     text = f"✗ {row.short_call}" if row.fails else row.short_call
     name, bracket, arguments = (text, "", "") if row.is_titled else text.partition("(")
@@ -41,7 +41,7 @@ def step_label(row: DiagramRow, width: float) -> Block:
     return framed(label, f"box{frame}") if frame else label
 
 
-def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Block:
+def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> ShapeBlock:
     """Return a message's type and fields, and what became of it unless it was simply delivered."""
     is_shortened = arrow.status == "kept" or text_width(arrow.fields) > MAX_FIELD_CHARS
     fields = arrow.short_fields if is_shortened else arrow.fields
@@ -54,7 +54,7 @@ def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Blo
     return flow(parts, width, CHAR_PX, 0)
 
 
-def milestone_label(text: str, width: float) -> Block:
+def milestone_label(text: str, width: float) -> ShapeBlock:
     return framed(paragraph(f"◆ {text}", width - 14, "inverse"), "milestone", 7)
 
 
@@ -62,13 +62,13 @@ def shade_class(value: LaneValue | Cell) -> str:
     return f"shade{value.shade % SHADE_COUNT}"
 
 
-def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> Block:
+def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> ShapeBlock:
     """Return the values of one lane side by side, with the enum that colors the lane first."""
     ordered = sorted(values, key=lambda value: value.kind != "enum")
     return flow((_value_label(value, lane_name, width) for value in ordered), min(width, MAX_STATE_WIDTH))
 
 
-def _value_label(value: LaneValue, lane_name: str, width: float) -> Block:
+def _value_label(value: LaneValue, lane_name: str, width: float) -> ShapeBlock:
     name = "" if value.variable == lane_name else value.variable
     if value.kind in ("sequence", "node_set") and value.cells:
         is_sequence = value.kind == "sequence"
@@ -85,25 +85,25 @@ def _value_label(value: LaneValue, lane_name: str, width: float) -> Block:
     return _badge(name, value.text, width, is_blamed=value.is_blamed)
 
 
-def _badge(name: str, text: str, width: float, *, is_blamed: bool) -> Block:
+def _badge(name: str, text: str, width: float, *, is_blamed: bool) -> ShapeBlock:
     name_css, text_css = ("inverse", "inverse") if is_blamed else ("soft", "new")
     parts = [paragraph(name, width - 10, name_css), paragraph(text, width - 10, text_css)]
     return framed(flow(parts, width - 10, 5, 0), "blamed" if is_blamed else "badge", radius=8)
 
 
-def sequence_cell(cell: Cell, width: float) -> Block:
+def sequence_cell(cell: Cell, width: float) -> ShapeBlock:
     text = paragraph(cell.text, width - 14, "inverse" if cell.is_blamed else "new")
     return framed(text, "cell blamed" if cell.is_blamed else f"cell {shade_class(cell)}", 7, 0)
 
 
-def node_dot(cell: Cell) -> Block:
+def node_dot(cell: Cell) -> ShapeBlock:
     """Return a node's dot in a set of nodes: filled for a member, and inside a square if it decides the verdict."""
     shapes: list[Shape] = [Rect("frame", 0, 2, DOT_SIZE + 6, DOT_SIZE + 6)] if cell.is_blamed else []
     shapes.append(Rect("dot" if cell.is_filled else "dot hollow", 3, 5, DOT_SIZE, DOT_SIZE, DOT_SIZE / 2))
-    return Block(DOT_SIZE + 6, 19, tuple(shapes))
+    return ShapeBlock(DOT_SIZE + 6, 19, tuple(shapes))
 
 
-def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
+def note_label(diagram: SequenceDiagram, number: int, width: float) -> ShapeBlock:
     """Return the note next to a row: the changes and values that no lane shows."""
     row = diagram.rows[number]
     entries = [change_spans(change) for change in row.changes]
@@ -114,11 +114,11 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> Block:
     return stack(_note(spans, width) for spans in entries)
 
 
-def _note(spans: Sequence[TextSpan], width: float) -> Block:
+def _note(spans: Sequence[TextSpan], width: float) -> ShapeBlock:
     """Return a variable's path and its value or change, which is indented below the path if both do not fit."""
     path = paragraph("".join(text for text, style in spans if style == "place").rstrip(), width, "soft")
     text = "".join(text for text, style in spans if style != "place")
     if path.width + CHAR_PX + ceil(text_width(text) * CHAR_PX) <= width:
         return flow([path, paragraph(text, width)], width, CHAR_PX)
     value = paragraph(text, width - NOTE_INDENT)
-    return stack([path, Block(value.width + NOTE_INDENT, value.height, tuple(value.at(NOTE_INDENT, 0)))])
+    return stack([path, ShapeBlock(value.width + NOTE_INDENT, value.height, tuple(value.at(NOTE_INDENT, 0)))])

@@ -31,11 +31,11 @@ from quorate_reports.diagrams.sequence.labels import (
     state_label,
     step_label,
 )
-from quorate_reports.diagrams.sequence.shapes import Block, Rect, Shape, Stroke, Text, paragraph
+from quorate_reports.diagrams.sequence.shapes import Rect, Shape, ShapeBlock, Stroke, Text, paragraph
 
 MAX_WIDTH = 1280
 """Labels are wrapped to keep a diagram within this width, but never to less than `MIN_WRAP`."""
-MIN_WRAP, MAX_WRAP = 110, 400
+MIN_WRAP, MAX_WRAP = 100, 400
 MIN_LABEL_WIDTH = 70
 MARGIN, NUMBER_WIDTH, LOOP_WIDTH = 20, 56, 24
 NOTES_MARGIN = 8
@@ -57,9 +57,9 @@ class DiagramLayout:
 
     width: float
     lane_xs: Sequence[float]
-    lane_names: Sequence[Block]
+    lane_names: Sequence[ShapeBlock]
     notes_x: float
-    notes_title: Block
+    notes_title: ShapeBlock
     row_tops: Sequence[float]
     row_ys: Sequence[float]
     rows: Sequence[Sequence[Shape]]
@@ -125,7 +125,9 @@ class _LayoutPass:
             self.width, self.lane_xs, names, self.lefts[-1], title, tops, self.row_ys, rows, self.arrows
         )
 
-    def _put(self, gap: int, block: Block, top: float = 0, *, indent: float = 0, align_right: bool = False) -> float:
+    def _put(
+        self, gap: int, block: ShapeBlock, top: float = 0, *, indent: float = 0, align_right: bool = False
+    ) -> float:
         """Add a label to a gap, at `top` or else as high as there is room, and return the height of its top."""
         top = max(top, self.free[gap])
         if block.height:
@@ -172,7 +174,7 @@ class _LayoutPass:
         lane = row.lane or 0
         # The label of a call is above its arrow, which may point left.
         gap = lane - 1 if row.callee is not None and row.callee < lane else lane
-        label = step_label(row, self.widths[gap]) if row.lane is not None or row.failure != "loss" else Block()
+        label = step_label(row, self.widths[gap]) if row.lane is not None or row.failure != "loss" else ShapeBlock()
         is_cut = row.lane is None and row.failure in ("partition", "heal")
         writes = [other for other in row.writes if other != lane and not arrivals and row.lane is not None]
         reached = [self.diagram.node_lane_count - 1] if is_cut else [*writes, *row.partners]

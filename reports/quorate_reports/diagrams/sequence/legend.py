@@ -8,7 +8,7 @@ from quorate_reports.diagrams.sequence.arrow_routing import link, straight_arrow
 from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
-from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Block, Rect, Shape, flow, paragraph
+from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, paragraph
 from quorate_reports.text.values import printable
 
 ARROW_MEANINGS = {
@@ -23,13 +23,13 @@ ARROW_MEANINGS = {
 SAMPLE_WIDTH = 30
 
 
-def legend(diagram: SequenceDiagram, width: float) -> Block:
+def legend(diagram: SequenceDiagram, width: float) -> ShapeBlock:
     """Return the legend, wrapped to `width` pixels."""
     marks = (flow([sample, paragraph(text, width - 80, "soft")], width) for sample, text in _marks(diagram))
     return flow([*_lane_colors(diagram, width), *marks], width, 20)
 
 
-def _lane_colors(diagram: SequenceDiagram, width: float) -> Iterator[Block]:
+def _lane_colors(diagram: SequenceDiagram, width: float) -> Iterator[ShapeBlock]:
     """Yield, for each enum that colors a lane, its name and the colors of the members that occur."""
     members: dict[str, dict[str, str]] = {}
     for row in diagram.rows:
@@ -42,7 +42,7 @@ def _lane_colors(diagram: SequenceDiagram, width: float) -> Iterator[Block]:
         yield flow([paragraph(f"{variable}:", width, "soft"), *entries], width, 10)
 
 
-def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
+def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     """Yield a sample and the meaning of each mark that the diagram uses."""
     rows = diagram.rows
     values = [value for row in rows for values in row.lane_values for value in values]
@@ -63,7 +63,7 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
         yield flow(dots, 2 * SAMPLE_WIDTH, 0), f"in the set or not, in the order {nodes}"
     for kind, meaning in (("down", "crashed"), ("apart", "partitioned")):
         if any(outage.kind == kind for outage in diagram.outages):
-            yield Block(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning
+            yield ShapeBlock(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning
     if any(row.is_guess for row in rows):
         yield _swatch("box guess"), "inferred, not reported"
     unprompted = (row for number, row in enumerate(rows) if number not in diagram.incoming_arrows)
@@ -73,9 +73,9 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[Block, str]]:
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
 
 
-def _line(shapes: Sequence[Shape]) -> Block:
-    return Block(SAMPLE_WIDTH, LINE_HEIGHT, tuple(shapes))
+def _line(shapes: Sequence[Shape]) -> ShapeBlock:
+    return ShapeBlock(SAMPLE_WIDTH, LINE_HEIGHT, tuple(shapes))
 
 
-def _swatch(css: str, radius: int = 3) -> Block:
-    return Block(12, LINE_HEIGHT, (Rect(css, 0, 1, 12, 12, radius),))
+def _swatch(css: str, radius: int = 3) -> ShapeBlock:
+    return ShapeBlock(12, LINE_HEIGHT, (Rect(css, 0, 1, 12, 12, radius),))

@@ -61,7 +61,7 @@ Shape: TypeAlias = Text | Rect | Stroke
 
 
 @dataclass(frozen=True)
-class Block:
+class ShapeBlock:
     """Shapes within a rectangle whose top left corner is the origin."""
 
     width: float = 0
@@ -73,14 +73,14 @@ class Block:
         return [shape._replace(x=shape.x + x, y=shape.y + y) for shape in self.shapes]
 
 
-def stack(blocks: Iterable[Block], spacing: float = 0) -> Block:
+def stack(blocks: Iterable[ShapeBlock], spacing: float = 0) -> ShapeBlock:
     """Arrange blocks from top to bottom."""
     return flow(blocks, 0, line_spacing=spacing)
 
 
-def flow(blocks: Iterable[Block], width: float, spacing: float = 6, line_spacing: float = 3) -> Block:
+def flow(blocks: Iterable[ShapeBlock], width: float, spacing: float = 6, line_spacing: float = 3) -> ShapeBlock:
     """Arrange blocks from left to right, centered vertically, and start a new line where one would exceed `width`."""
-    lines: list[list[tuple[float, Block]]] = []
+    lines: list[list[tuple[float, ShapeBlock]]] = []
     x = 0.0
     for block in blocks:
         if not block.height:
@@ -98,20 +98,20 @@ def flow(blocks: Iterable[Block], width: float, spacing: float = 6, line_spacing
             shapes += block.at(x, y + (height - block.height) // 2)
             right = max(right, x + block.width)
         y += height + line_spacing
-    return Block(right, y - line_spacing if lines else 0, tuple(shapes))
+    return ShapeBlock(right, y - line_spacing if lines else 0, tuple(shapes))
 
 
-def paragraph(text: str, width: float, css: str = "") -> Block:
+def paragraph(text: str, width: float, css: str = "") -> ShapeBlock:
     """Return `text` wrapped to `width` pixels."""
     lines = wrap_text(text, int(int(width) / CHAR_PX))
     shapes = tuple(Text(css, 0, LINE_HEIGHT * index, line) for index, line in enumerate(lines))
-    return Block(ceil(max(map(text_width, lines), default=0) * CHAR_PX), LINE_HEIGHT * len(lines), shapes)
+    return ShapeBlock(ceil(max(map(text_width, lines), default=0) * CHAR_PX), LINE_HEIGHT * len(lines), shapes)
 
 
-def framed(content: Block, css: str, padding: float = 5, radius: float = 4) -> Block:
+def framed(content: ShapeBlock, css: str, padding: float = 5, radius: float = 4) -> ShapeBlock:
     """Return `content` on a rounded rectangle."""
     width, height = content.width + 2 * padding, max(content.height, LINE_HEIGHT) + 4
-    return Block(width, height, (Rect(css, 0, 0, width, height, radius), *content.at(padding, 2)))
+    return ShapeBlock(width, height, (Rect(css, 0, 0, width, height, radius), *content.at(padding, 2)))
 
 
 def wrap_text(text: str, columns: int, *, is_prose: bool = False) -> list[str]:

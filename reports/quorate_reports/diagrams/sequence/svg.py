@@ -13,9 +13,9 @@ from quorate_reports.diagrams.sequence.layout import MARGIN, compute_layout
 from quorate_reports.diagrams.sequence.legend import legend
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
-    Block,
     Rect,
     Shape,
+    ShapeBlock,
     Stroke,
     Text,
     flow,
@@ -64,10 +64,10 @@ class _SvgWriter:
         diagram, names = self.diagram, self._lane_names()
         key = legend(diagram, self.text_width)
         # On a page the legend follows the diagram, so that the diagram starts as high as possible.
-        header = stack([self._title(), key], 10) if self.standalone else Block()
+        header = stack([self._title(), key], 10) if self.standalone else ShapeBlock()
         footer = self._explanation() if self.standalone else key
         top = (header.height + 32 if self.standalone else 8) + names.height + 6
-        repeated = names if self.bottom > FOOTER_THRESHOLD else Block()
+        repeated = names if self.bottom > FOOTER_THRESHOLD else ShapeBlock()
         footer_y = self.bottom + repeated.height + 18
         height = top + footer_y + footer.height + (14 if footer.height else 0)
         size = f'viewBox="0 0 {self.width:.0f} {height:.0f}" width="{self.width:.0f}" height="{height:.0f}"'
@@ -92,7 +92,7 @@ class _SvgWriter:
         ]
         return "\n".join(lines) + "\n"
 
-    def _title(self) -> Block:
+    def _title(self) -> ShapeBlock:
         """Return the headline and the property's docstring."""
         diagram = self.diagram
         symbol, css = ("✓", "good") if diagram.is_witness else ("✗", "bad")
@@ -102,25 +102,25 @@ class _SvgWriter:
         shapes += [Text("sans claim", 2 * TITLE_CHAR_PX, 4 + 22 * n, line) for n, line in enumerate(headline)]
         top = 22 * max(len(headline), 1) + 4
         shapes += [Text("sans doc soft", 0, top + 19 * n, line) for n, line in enumerate(doc)]
-        return Block(self.text_width, top + 19 * len(doc), tuple(shapes))
+        return ShapeBlock(self.text_width, top + 19 * len(doc), tuple(shapes))
 
-    def _explanation(self) -> Block:
+    def _explanation(self) -> ShapeBlock:
         """Return the reasons for the outcome, and the model with its parameters."""
         diagram = self.diagram
         prefix = paragraph("false:" if diagram.is_false and diagram.reasons else "", self.text_width, "new bad")
         indent = prefix.width and prefix.width + CHAR_PX
         reasons = stack((paragraph(reason, self.text_width - indent) for reason in diagram.reasons), 3)
-        explanation = Block(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
+        explanation = ShapeBlock(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
         return flow([explanation, paragraph(diagram.model_call, self.text_width, "soft")], 0, line_spacing=8)
 
-    def _lane_names(self) -> Block:
+    def _lane_names(self) -> ShapeBlock:
         """Return the names of the lanes. A short name is centered on its lane, and a long one extends to the right."""
         layout = self.layout
         height = max(name.height for name in (*layout.lane_names, layout.notes_title))
         placed = zip(layout.lane_xs, layout.lane_names, strict=True)
         shapes = [shape for x, name in placed for shape in name.at(x - min(name.width / 2, 24), height - name.height)]
         shapes += layout.notes_title.at(layout.notes_x, height - layout.notes_title.height)
-        return Block(self.width, height, tuple(shapes))
+        return ShapeBlock(self.width, height, tuple(shapes))
 
     def _row_bands(self) -> Iterator[Shape]:
         """Yield the backgrounds of a lasso's cycle, the highlighted row and the rows with a milestone."""
