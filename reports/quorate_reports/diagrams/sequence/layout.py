@@ -66,13 +66,13 @@ class DiagramLayout:
     arrows: Sequence[Sequence[Shape]]
 
 
-def compute_layout(diagram: SequenceDiagram) -> DiagramLayout:
-    """Lay out a diagram, wrapping its widest labels if it would be wider than `MAX_WIDTH`."""
+def compute_layout(diagram: SequenceDiagram, max_width: float) -> DiagramLayout:
+    """Lay out a diagram, wrapping its widest labels if it would be wider than `max_width`."""
     tracks = Tracks(diagram.arrows)
     # The first pass only measures. Each gap then gets the width of its widest label, up to a common limit.
     natural = _LayoutPass(diagram, tracks, [MAX_WRAP] * (len(diagram.lanes) + 1))
     natural.run()
-    available = MAX_WIDTH - (natural.width - sum(natural.widths))
+    available = max_width - (natural.width - sum(natural.widths))
     *gaps, notes = natural.used
     for limit in range(MAX_WRAP, MIN_WRAP - 1, -2):
         widths = [*(min(width, limit) for width in gaps), min(notes, limit * 4 // 3)]

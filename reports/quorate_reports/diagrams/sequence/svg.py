@@ -9,7 +9,7 @@ from itertools import groupby
 from quorate_reports.diagrams.sequence.arrow_routing import LANE_WIDTH
 from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import shade_class
-from quorate_reports.diagrams.sequence.layout import MARGIN, compute_layout
+from quorate_reports.diagrams.sequence.layout import MARGIN, MAX_WIDTH, compute_layout
 from quorate_reports.diagrams.sequence.legend import legend
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
@@ -39,12 +39,12 @@ FOOTER_THRESHOLD = 500
 def sequence_to_svg(diagram: SequenceDiagram) -> str:
     """Render a sequence diagram as a standalone SVG document. Rows are `<g class="row" data-row="3">` and arrows are
     `<g class="arrow …" data-start="1" data-end="3">`, with step numbers as values."""
-    return _SvgWriter(diagram, standalone=True).render()
+    return _SvgWriter(diagram, MAX_WIDTH, standalone=True).render()
 
 
-def sequence_to_inline_svg(diagram: SequenceDiagram) -> str:
+def sequence_to_inline_svg(diagram: SequenceDiagram, max_width: float = MAX_WIDTH) -> str:
     """Render a diagram without its title and explanation, as an SVG that shrinks to fit an HTML page."""
-    return _SvgWriter(diagram, standalone=False).render()
+    return _SvgWriter(diagram, max_width, standalone=False).render()
 
 
 def _elements(shapes: Iterable[Shape]) -> list[str]:
@@ -52,9 +52,9 @@ def _elements(shapes: Iterable[Shape]) -> list[str]:
 
 
 class _SvgWriter:
-    def __init__(self, diagram: SequenceDiagram, *, standalone: bool) -> None:
+    def __init__(self, diagram: SequenceDiagram, max_width: float, *, standalone: bool) -> None:
         self.diagram, self.standalone = diagram, standalone
-        self.layout = compute_layout(diagram)
+        self.layout = compute_layout(diagram, max_width)
         title_width = min((len(diagram.headline) + 3) * TITLE_CHAR_PX + 2 * MARGIN, MAX_TITLE_WIDTH)
         self.width = max(self.layout.width, max(MIN_WIDTH, title_width) if standalone else MIN_INLINE_WIDTH)
         self.text_width = self.width - 2 * MARGIN
