@@ -80,7 +80,7 @@ def test_handler_runs_on_the_actor_whose_state_it_changes():
     calls = ["prepare 1", "prepare 1", "prepare 2", "promise num=3", "hear_promise"]
     trace = trace_of(PaxosRoles(attempts=2), *calls)
     assert lanes_of_steps(trace) == ["proposer 1", "proposer 1", "proposer 2", "a1", "proposer 1"]
-    diagram = build_diagram(trace, replace(StateView.default(trace), pinned=frozenset({"number"})))
+    diagram = build_diagram(replace(trace, diagram_variables=("number",)), StateView.default(trace))
     values = diagram.rows[-1].lane_values[diagram.rows[-1].lane]
     assert [value.text for value in values if value.variable == "number"] == ["3"]
 
