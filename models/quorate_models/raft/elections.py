@@ -45,7 +45,7 @@ class Elections(Model):
 
     crashed = Int(0, crashes, init=0)
 
-    diagram_variables = {election_safety: ["term", "voted_for", "role", "votes"]}
+    diagram_variables = {election_safety: ["term", "voted_for", "role"]}
 
     @action(i=Server)
     def time_out(self, i):
