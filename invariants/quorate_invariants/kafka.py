@@ -9,10 +9,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import invariant, reachable, step_invariant
+from quorate import invariant, milestone, reachable, step_invariant
 
 
 @invariant
+@milestone("records {m.acknowledged} acknowledged")
+@milestone("{m.leader} leads with log {m.log[b]}")
 def acknowledged_kept(m: Any) -> bool:
     """The leader has all acknowledged records."""
     return all(is_complete(m, b) for b in m.Broker if m.leader == b)

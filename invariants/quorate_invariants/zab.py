@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import invariant, reachable, step_invariant
+from quorate import invariant, milestone, reachable, step_invariant
 
 
 @invariant
+@milestone("{m.committed} committed in epoch {m.committed_epoch}")
+@milestone("{i} leads epoch {m.accepted_epoch[i]} with history {m.history[i]}")
 def committed_transaction_kept(m: Any) -> bool:
     """An established leader has every transaction committed in its epoch or earlier (primary integrity)."""
     return all(

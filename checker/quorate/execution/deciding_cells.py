@@ -31,6 +31,9 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
         others = (path for part in parts for path in find_reads(part, env, printer))
         yield from (path for path in others if all(cell[: len(path)] != path for cell in cells))
         return
+    elif isinstance(node, ast.Compare) and (member := _tested_member(node, env, printer)):
+        yield member
+        parts = [node.left, *_indices(node.comparators[0])]
     elif isinstance(node, ast.Compare) and (counted := counted_bindings(node, env)):
         comprehension, bindings = counted
         for binding in bindings:
@@ -145,6 +148,16 @@ def _differing_cells(node: ast.Compare, env: dict[str, Any], printer: SourcePrin
             elif location:
                 cells.append((*location, str(position)) if is_exact else location)
     return cells
+
+
+def _tested_member(node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
+    """Return the cell of `x`, present or not, if `node` is `x in s` or `x not in s` for a set in the state."""
+    if len(node.ops) != 1 or not isinstance(node.ops[0], ast.In | ast.NotIn):
+        return ()
+    location, member = exact_location(node.comparators[0], env, printer), try_eval(node.left, env)
+    data = _as_data(try_eval(node.comparators[0], env)) if location else None
+    is_set = isinstance(data, dict) and "#set" in data
+    return (*location, show_value(member)) if is_set and not isinstance(member, EvalFailure) else ()
 
 
 def _differing_keys(left: Any, right: Any) -> list[str]:

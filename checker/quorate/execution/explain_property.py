@@ -225,12 +225,13 @@ class Explainer:
         if is_query:
             return Reason(source, _describe_result(name == "all"))
         reads: list[StatePath] = []
-        if len(bindings) <= self.binding_budget and not any(generator.ifs for generator in node.generators):
+        if len(bindings) <= self.binding_budget:
             self.binding_budget -= len(bindings)
-            reads += (
-                path for binding in bindings for path in self._explain_with(binding, node.elt, env, printer).places()
-            )
-            reads += (path for generator in node.generators for path in find_reads(generator.iter, env, printer))
+            tests = [node.elt, *(test for generator in node.generators for test in generator.ifs)]
+            reasons = (self._explain_with(binding, test, env, printer) for binding in bindings for test in tests)
+            reads += (path for reason in reasons for path in reason.places())
+            if bindings:
+                reads += (path for generator in node.generators for path in find_reads(generator.iter, env, printer))
         remark, printer = NONE_TRUE if name == "any" else ALL_TRUE, printer.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
         filters = [

@@ -50,7 +50,8 @@ class SourcePrinter:
             pieces += [_source_between(lines, node.lineno, (line, column), (part.lineno, part.col_offset)), text]
             line, column = _end_pos(part)
         pieces.append(_source_between(lines, node.lineno, (line, column), _end_pos(node)))
-        return " ".join("".join(pieces).split()).replace("( ", "(").replace(" )", ")")
+        text = " ".join("".join(pieces).split()).replace("( ", "(").replace(" )", ")")
+        return re.sub(r"\[: (\d+)\]", r"[:\1]", text)
 
     def _substitutions(self, node: ast.AST, parent: ast.AST | None = None) -> Iterator[tuple[ast.expr, str]]:
         if isinstance(node, ast.Name) and node.id in self.names:
@@ -64,10 +65,23 @@ class SourcePrinter:
             for child in (node.elt, *first.ifs, *rest):
                 yield from inner._substitutions(child)
         elif isinstance(node, ast.Attribute) and _is_enum_member(node):
-            yield node, node.attr
+            # A bare NONE would be mistaken for Python's None.
+            is_ambiguous = node.attr in ("NONE", "TRUE", "FALSE")
+            yield node, ".".join(ast.unparse(node).split(".")[-2:]) if is_ambiguous else node.attr
+        elif isinstance(parent, ast.Slice | ast.Subscript) and (index := self._folded_index(node)) is not None:
+            assert isinstance(node, ast.expr)
+            yield node, str(index)
         else:
             for child in ast.iter_child_nodes(node):
                 yield from self._substitutions(child, node)
+
+    def _folded_index(self, node: ast.AST) -> int | None:
+        """Return the value of an index such as `k + 1` if `k` is printed as a number, and otherwise None."""
+        match node:
+            case ast.BinOp(ast.Name(name), ast.Add() | ast.Sub() as operator, ast.Constant(int(offset))):
+                if self.names.get(name, "").isdecimal():
+                    return int(self.names[name]) + (offset if isinstance(operator, ast.Add) else -offset)
+        return None
 
 
 def _end_pos(node: ast.expr) -> tuple[int, int]:

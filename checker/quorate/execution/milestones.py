@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
@@ -14,6 +15,8 @@ from quorate.language.model import Model
 MAX_MILESTONES = 4
 MAX_DERIVED_CHARS = 48
 """A part without a declared name is marked only if its text is at most this long."""
+RAW_CODE = re.compile(r"\[[^\]]*:|\w\(.*\[| if |[=<>] .*\(")
+"""Matches a slice, a call on a subscript, a conditional or a comparison with a call, which do not read as a label."""
 
 DatedPart = tuple[int, ViolationPart]
 
@@ -62,11 +65,15 @@ def _first_lasting_step(part: ViolationPart, trace: Trace, view_at: Callable[[in
 
 def _select_milestones(dated: Sequence[DatedPart], trace: Trace) -> list[DatedPart]:
     """Choose a few short parts that are not true from the start, preferring those with names."""
-    short = [(step, part) for step, part in dated if step and (part.is_declared or len(part.text) <= MAX_DERIVED_CHARS)]
+    short = [(step, part) for step, part in dated if step and _is_label(part)]
     if len(short) == 1 and short[0][0] == len(trace.steps) - 1 and not short[0][1].is_declared:
         # It would only repeat the explanation that follows the last step.
         return []
     return sorted(short, key=lambda pair: (not pair[1].is_declared, not pair[1].is_named))[:MAX_MILESTONES]
+
+
+def _is_label(part: ViolationPart) -> bool:
+    return part.is_declared or (len(part.text) <= MAX_DERIVED_CHARS and not RAW_CODE.search(part.text))
 
 
 def _join_dated(dated: Sequence[DatedPart]) -> str:

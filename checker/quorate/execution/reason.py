@@ -37,8 +37,14 @@ class Reason:
     evidence: Evidence = field(default_factory=Evidence, compare=False, repr=False)
 
     def places(self) -> tuple[StatePath, ...]:
-        """Return the state locations that decided the value, without duplicates."""
-        return tuple(dict.fromkeys((*self.reads, *(location for part in self.parts for location in part.places()))))
+        """Return the state locations that decided the value, without duplicates.
+
+        A quantifier without a witness reads every entry of a variable. They are omitted if another part names one.
+        """
+        places = [(bool(part.whole) and not part.parts, path) for part in self.parts for path in part.places()]
+        named = {path[0] for is_blanket, path in places if not is_blanket and len(path) > 1}
+        kept = (path for is_blanket, path in places if not is_blanket or path[0] not in named)
+        return tuple(dict.fromkeys((*self.reads, *kept)))
 
     def in_short(self) -> str:
         """Format only this condition, without quantifier bindings or sub-explanations, to embed in a larger one."""
@@ -72,17 +78,17 @@ class Reason:
                 heading = f"{VIOLATED_HEADING}{f' for {prefix},' if prefix else ''} because all of these hold:"
             else:
                 heading = f"{prefix}{': ' if prefix else ''}none of these hold:"
-            return [heading, *(part.line() for part in inner.denied)]
+            return [heading, *_distinct_lines(inner.denied)]
         if not inner.parts:
             return [self.line()]
-        return [*([f"{prefix}:"] if prefix else []), *(part.line() for part in inner.parts)]
+        return [*([f"{prefix}:"] if prefix else []), *_distinct_lines(inner.parts)]
 
     def negated(self) -> Reason:
         """Return the explanation of the negated expression."""
         return replace(self._negated_text(), evidence=self.evidence)
 
     def _negated_text(self) -> Reason:
-        source = self.whole and f"not {parenthesize_operand(self.whole, _NOT)}"
+        source = self.whole and _negation(self.whole)
         if self.bindings:
             return replace(self, parts=tuple(part.negated() for part in self.parts), whole=source)
         if self.denied:
@@ -95,10 +101,29 @@ class Reason:
         if self.whole:
             old, new = (NONE_TRUE, ALL_TRUE) if remark.startswith(NONE_TRUE) else (ALL_TRUE, NONE_TRUE)
             remark = new + remark.removeprefix(old)
-        return replace(self, text=f"not {parenthesize_operand(self.text, _NOT)}", remark=remark, whole=source)
+        return replace(self, text=_negation(self.text), remark=remark, whole=source)
 
     def _with_remark(self) -> str:
         return f"{self.text} ({self.remark})" if self.remark else self.text
+
+
+def _negation(text: str) -> str:
+    """Return the source of an expression's negation, cancelling a double `not`."""
+    operand = text.removeprefix("not ")
+    if operand != text and parenthesize_operand(text, _NOT) == text:
+        return operand
+    return f"not {parenthesize_operand(text, _NOT)}"
+
+
+def _distinct_lines(parts: tuple[Reason, ...]) -> list[str]:
+    """Return each part's line once, omitting a false `x is None` that only guards the use of `x` in another part."""
+
+    def is_guard(part: Reason) -> bool:
+        subject = part.text.removesuffix(" is None")
+        is_false_test = subject != part.text and part.remark.startswith("it is ") and not part.parts
+        return is_false_test and any(subject in other.line() for other in parts if not other.text.endswith(" is None"))
+
+    return list(dict.fromkeys(part.line() for part in parts if not is_guard(part)))
 
 
 def with_explanation(trace: Trace, reason: Reason | None, *notes: str) -> Trace:

@@ -73,7 +73,7 @@ PLACES = {
     "negated_witness": {("role", "n1"), ("term", "n1"), ("term", "n2")},
     "counterexample": {("term", "n1"), ("term", "n2")},
     "no_witness": {("term", "n1"), ("term", "n2"), ("term", "n3")},
-    "module_helper": {("marked",)},
+    "module_helper": {("marked", "n1")},
 }
 
 

@@ -142,6 +142,29 @@ class Scripted(Model):
     def records(self):
         return all(self.pair[i] == self.pair[j] for i in self.N for j in self.N)
 
+    @invariant
+    def missing_member(self):
+        return self.clock < 5 or 7 in self.seen
+
+    @invariant
+    def blanket(self):
+        return any(self.votes[b] > 5 for b in range(2)) or self.votes[0] > 5
+
+    @invariant
+    def filtered(self):
+        return any(self.votes[b] > 5 for b in range(2) if b != 0)
+
+    @invariant
+    def double_negation(self):
+        return not self.stays_low()
+
+    def stays_low(self):
+        return not any(self.votes[b] > 5 for b in range(2))
+
+    @invariant
+    def computed_index(self):
+        return all(self.log[i][: k + 1] == self.log[j][: k + 1] for i in self.N for j in self.N for k in range(5))
+
 
 def trace_of(name):
     model = Scripted()
@@ -239,3 +262,24 @@ def test_lasso_names_the_cells_that_keep_the_goal_false_in_each_state_of_the_loo
     trace = check(Seesaw, z3_time=0).verdict.trace
     assert set(trace.decided_by) == {("up", "1"), ("up", "2")}
     assert not any(step.milestones for step in trace.steps)
+
+
+@pytest.mark.parametrize(
+    ("name", "cell"), [("missing_member", ("seen", "7")), ("blanket", ("votes", "0")), ("filtered", ("votes", "1"))]
+)
+def test_members_and_quantifiers_without_a_witness_name_one_cell(name, cell):
+    assert [path for path in trace_of(name).decided_by if path[0] == cell[0]] == [cell]
+
+
+@pytest.mark.parametrize(
+    ("name", "present", "absent"),
+    [("double_negation", "votes[b] > 5", "not "), ("computed_index", "[:3]", "+ 1"), ("agreement", "==", "is None")],
+)
+def test_explanation_is_simplified(name, present, absent):
+    text = " ".join(trace_of(name).reasons)
+    assert present in text
+    assert absent not in text
+
+
+def test_slices_are_not_milestones():
+    assert not any(step.milestones for step in trace_of("computed_index").steps)

@@ -189,3 +189,15 @@ def test_wide_characters_align_with_their_lifelines():
     column = text_width(header[: header.index("x")])
     lifelines = [line for line in lines if "│" in line]
     assert {text_width(line[: line.rindex("│")]) for line in lifelines} == {column}
+
+
+def test_deciding_value_of_a_step_invariant_shows_both_states():
+    trace = trace_of({"term": [0, 2, 0]}, reads=("term",), decided_by=(("term", "s1"),))
+    assert final_values(trace)["term"].text == "0"
+    assert final_values(replace(trace, kind="step_invariant"))["term"].text == "2 → 0"
+
+
+def test_milestone_that_repeats_a_drawn_value_is_omitted():
+    first, second, last = TRACE.steps
+    trace = replace(TRACE, steps=(first, replace(second, milestones=("term[s1] = 1", "s1 elected")), last))
+    assert build_diagram(trace, build_view(trace)).rows[1].milestones == ("s1 elected",)

@@ -339,7 +339,7 @@ class _DiagramBuilder:
             partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
-            milestones=tuple(map(printable, step.milestones)),
+            milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
             is_titled=bool(step.title),
             lane_values=values,
         )

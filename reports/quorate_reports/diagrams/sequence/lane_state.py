@@ -3,11 +3,12 @@ otherwise on a lane of its own."""
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.data.trace import Trace
+from quorate.data.trace import StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_blank, is_enum
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
@@ -63,10 +64,29 @@ class LaneState:
         deciding = self._trace.decided_by if is_last else ()
         lanes: list[list[LaneValue]] = [[] for _ in range(lane_count - len(self.shared))]
         for tracked, style in self._on_nodes:
-            lanes[self._owners[tracked.path[1]]].append(style.lane_value(tracked, row, deciding))
+            lanes[self._owners[tracked.path[1]]].append(self._lane_value(tracked, style, row, deciding))
         for tracked, style in zip(self.shared, self._shared_styles, strict=True):
-            lanes.append([style.lane_value(tracked, row, deciding)])
+            lanes.append([self._lane_value(tracked, style, row, deciding)])
         return tuple(map(tuple, lanes))
+
+    def _lane_value(
+        self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
+    ) -> LaneValue:
+        """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
+        value = style.lane_value(tracked, row, deciding)
+        is_transition = self._trace.kind == "step_invariant" and value.is_blamed and tracked.changes_at(row)
+        if is_transition and value.kind in ("number", "text"):
+            return replace(value, text=f"{tracked.value_at(row - 1)} → {value.text}")
+        return value
+
+    def repeats(self, milestone: str, row: int) -> bool:
+        """Return True if a milestone such as `result = 0` only states a value that its row draws on a lane."""
+        match = re.fullmatch(r'(\S+) ==? "?([^\s"]+)"?', milestone)
+        drawn = (*(tracked for tracked, _ in self._on_nodes), *self.shared)
+        return match is not None and any(
+            (tracked.name, tracked.value_at(row).strip('"')) == match.groups() and tracked.changes_at(row)
+            for tracked in drawn
+        )
 
     def shows(self, change: Change) -> bool:
         """Return True if a change is to a value that is drawn on a lane."""
