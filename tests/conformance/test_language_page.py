@@ -136,6 +136,7 @@ def test_short_guide_is_short_and_covers_the_basic_constructs(repository, quorat
         "chance",
         "constraint",
         "expected",
+        "milestone",
         "Party",
         "Random",
         "recoverable",

@@ -22,7 +22,7 @@ def test_long_trace_is_truncated_to_mermaid_size_limit():
     text = sequence_to_mermaid(build_diagram(trace))
     assert 0.9 * MAX_TEXT_SIZE < len(text) <= MAX_TEXT_SIZE
     # The violating step survives truncation.
-    assert "1498 → 1499" in text
+    assert "1499 work(w1)\n    Note over n2: 1499\n" in text
     assert "steps omitted" in text
     short = Trace("Long", {}, "invariant", "never_all", tuple(steps[:30]), lanes=("w1", "w2"))
     assert "steps omitted" not in sequence_to_mermaid(build_diagram(short))
