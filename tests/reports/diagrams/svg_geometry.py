@@ -33,7 +33,10 @@ def layout_faults(svg):
     canvas = (0, 0, float(root.get("width")), float(root.get("height")))
     faults = []
     for number, (box, content) in enumerate(texts):
-        others = [*texts[:number], *obstacles, *(frame for frame in frames if not _contains(frame[0], box))]
+        # A milestone is opaque and may cover a lane, but nothing else.
+        is_milestone = any(name == "milestone" and _contains(frame, box) for frame, name in frames)
+        visible = [obstacle for obstacle in obstacles if not (is_milestone and obstacle[1] == "life")]
+        others = [*texts[:number], *visible, *(frame for frame in frames if not _contains(frame[0], box))]
         faults += [f"{content!r} overlaps {name!r}" for other, name in others if _overlap(box, other)]
         faults += [] if _contains(canvas, box) else [f"{content!r} leaves the canvas"]
     return faults

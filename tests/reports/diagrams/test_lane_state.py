@@ -62,7 +62,7 @@ def test_each_type_has_its_form():
     assert [value.kind for value in values.values()] == ["enum", "number", "sequence", "node_set", "text"]
     assert [(cell.text, cell.shade) for cell in values["log"].cells] == [("1", 0), ("2", 1)]
     assert [(cell.text, cell.is_filled) for cell in values["votes"].cells] == [("s1", False), ("s2", True)]
-    assert (values["role"].shade, final_values(TRACE, 1)["role"].shade) == (1, 0)
+    assert (values["role"].shade, final_values(TRACE, 1)["role"].shade) == (2, 0)
     assert [name for name, value in values.items() if value.is_changed] == ["log"]
 
 
@@ -120,7 +120,14 @@ def test_an_actors_own_entries_are_on_its_lane_in_distinct_shades():
     diagram = build_diagram(replace(TRACE, steps=steps, lanes=("s1",), reads=(), decided_by=()))
     assert [lane.name for lane in diagram.lanes] == ["s1", "ballot 1", "ballot 2", "count[1]"]
     drawn = [(value.text, value.shade) for (value,) in diagram.rows[-1].lane_values]
-    assert drawn == [("LEADER", 3), ("BUSY", 1), ("BUSY", 1), ("1", 0)]
+    assert [text for text, _ in drawn] == ["LEADER", "BUSY", "BUSY", "1"]
+    assert drawn[0][1] != drawn[1][1] == drawn[2][1]
+
+
+def test_an_enum_member_keeps_its_shade_across_traces():
+    histories = ["FOLLOWER", "LEADER"], ["FOLLOWER", "CANDIDATE", "LEADER"], ["FOLLOWER", "CANDIDATE"]
+    direct, elected, candidate = (final_values(trace_of({"role": roles}))["role"].shade for roles in histories)
+    assert direct == elected != candidate
 
 
 def test_options_override_the_models_choice_which_overrides_the_propertys():
@@ -201,3 +208,17 @@ def test_milestone_that_repeats_a_drawn_value_is_omitted():
     first, second, last = TRACE.steps
     trace = replace(TRACE, steps=(first, replace(second, milestones=("term[s1] = 1", "s1 elected")), last))
     assert build_diagram(trace, build_view(trace)).rows[1].milestones == ("s1 elected",)
+
+
+def test_a_call_that_changes_nothing_at_the_callee_is_dashed():
+    first, second = (replace(step, arguments={"i": "s1", "j": "s2"}) for step in TRACE.steps[1:])
+    second = replace(second, state={**second.state, "term": {"#map": [["s1", 1], ["s2", 1]]}})
+    diagram = build_diagram(replace(TRACE, steps=(TRACE.steps[0], first, second)))
+    assert [(row.callee, row.is_idle_call) for row in diagram.rows[1:]] == [(1, True), (1, False)]
+    assert "┈▷●" in as_text(diagram)
+    assert "n0-->>n1: act (changes nothing there)" in sequence_to_mermaid(diagram)
+
+
+def test_a_milestone_belongs_to_the_node_that_it_names():
+    texts = "entry 1 committed on s2", "s2 follows s1", "both s1 and s2 lead", "s22 leads"
+    assert list(map(build_diagram(TRACE).named_lane, texts)) == [1, 1, None, None]

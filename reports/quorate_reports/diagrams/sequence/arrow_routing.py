@@ -53,6 +53,7 @@ class Tracks:
             if arrow.source is not None or is_stub(arrow):
                 key = self._key(arrow)
                 last_rows[key] = max(last_rows.get(key, 0), arrow.end or key[0])
+        self._last_rows = last_rows
         self._busy_until: dict[tuple[int, int], list[int]] = {}
         self._numbers: dict[tuple[int, int, int], int] = {}
         # Assigning in order of arrival puts short messages next to the lane.
@@ -70,6 +71,10 @@ class Tracks:
     def offset(self, arrow: MessageArrow) -> float:
         """Return the signed distance from the center of an arrow's home lane to its track."""
         return departure_side(arrow) * (FIRST_TRACK + TRACK_SPACING * self._numbers.get(self._key(arrow), 0))
+
+    def is_clear(self, lane: int, side: int, row: int) -> bool:
+        """Return True if no message descends on one side of a lane in a row."""
+        return not any(key[1:] == (lane, side) and key[0] <= row <= last for key, last in self._last_rows.items())
 
     def clearance(self, lane: int, side: int) -> float:
         """Return the distance from the center of a lane at which labels may begin on one side."""
@@ -104,6 +109,12 @@ def arrowhead(status: str, x: float, y: float, direction: int) -> Stroke:
 
 def straight_arrow(status: str, x: float, end_x: float, y: float) -> list[Shape]:
     return [Stroke("wire", x, y, f"h{end_x - x:.0f}"), arrowhead(status, end_x, y, 1 if end_x > x else -1)]
+
+
+def call_arrow(x: float, end_x: float, y: float, *, is_idle: bool) -> list[Shape]:
+    """Return the arrow of a call, which is dashed if the call changes nothing at the callee."""
+    wire, head = straight_arrow("call", x, end_x, y)
+    return [wire._replace(css="wire idle dashed"), head._replace(css="wire idle")] if is_idle else [wire, head]
 
 
 def link(x: float, end_x: float, y: float, *, is_write: bool) -> list[Shape]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -26,7 +27,7 @@ from quorate_reports.diagrams.sequence.message_matching import (
     is_message,
     match_messages,
 )
-from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in
+from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in, node_state
 from quorate_reports.text.values import (
     Change,
     LabeledValue,
@@ -54,6 +55,8 @@ STATE_LINE_CHARS = 60
 
 Highlight = Literal["plain", "here", "bad", "good"]
 """The emphasis of a row: none, the current step of an interactive walk, a violation or a witness."""
+
+IDLE_CALL = "call that changes nothing there"
 
 HEAL_KEY = ""
 """The placeholder node name for steps that heal a partition, which run on no node."""
@@ -100,6 +103,8 @@ class DiagramRow:
     lane_values: tuple[tuple[LaneValue, ...], ...] = ()
     callee: int | None = None
     """The partner that the step calls, if any. A call is an arrow from `lane` to `callee` within the row."""
+    is_idle_call: bool = False
+    """True if the call changes no state of the `callee`."""
     milestones: tuple[str, ...] = ()
 
 
@@ -132,10 +137,12 @@ class MessageArrow:
 
     @property
     def outcome(self) -> str:
-        """The fate of an ignored or rejected message, such as "ignored by on_vote", or "" for any other."""
+        """The fate of an ignored or rejected message, such as "ignored by on_vote()", or "" for any other."""
+        if self.status == "in flight" and self.is_rejected:
+            return f"never accepted by {self.handler}()"
         if self.status != "ignored":
             return ""
-        return ("rejected" if self.is_rejected else "ignored") + (f" by {self.handler}" if self.handler else "")
+        return ("rejected" if self.is_rejected else "ignored") + (f" by {self.handler}()" if self.handler else "")
 
     @property
     def label(self) -> str:
@@ -205,6 +212,15 @@ class SequenceDiagram:
                 by_row.setdefault(arrow.start, []).append(arrow)
         return by_row
 
+    def named_lane(self, text: str) -> int | None:
+        """Return the node or actor that a milestone is about: the only one it names, or the one it starts with."""
+        names = [lane.name for lane in self.lanes[: self.node_lane_count]]
+        found = {lane: re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) for lane, name in enumerate(names)}
+        starts = {lane: match.start() for lane, match in found.items() if match}
+        nodes = [lane for lane in starts if self.lanes[lane].is_node]
+        leading = (lane for lane, start in starts.items() if start == 0)
+        return next(leading, nodes[0] if len(nodes) == 1 else None)
+
     def linked_lanes(self, index: int) -> tuple[int, ...]:
         """Return the lanes of a step's partner nodes and, unless a message arrives from the right, of the variables
         that it writes."""
@@ -254,14 +270,7 @@ class _DiagramBuilder:
         variables = [Lane(tracked.name, False, tracked) for tracked in self.lane_state.shared]
         if not lanes:
             return [Lane(printable(self.trace.model), False), *variables]
-        nodeless = [number for number, step in enumerate(self.steps) if number and self._is_nodeless(step)]
-        unplaced = [
-            n
-            for n in nodeless
-            if _has_messages(self.steps[n]) or self.steps[n].read or not self._written_lanes(n, variables)
-        ]
-        if any(not self.steps[number].is_tick for number in unplaced):
-            steps = [self.steps[number] for number in nodeless if not self.steps[number].is_tick]
+        if steps := [step for step in self.steps[1:] if self._is_nodeless(step) and not step.is_tick]:
             name = shared_lane_name(self.trace, steps, [lane.name for lane in (*lanes, *variables)])
             lanes.append(Lane(printable(name), False))
         return [*lanes, *variables]
@@ -295,7 +304,7 @@ class _DiagramBuilder:
             return self.actor_lanes[step.actor]
         if number == 0 or _is_network_fault(step) or first_extra == len(self.lanes):
             return None
-        # Use the shared lane if there is one (never for a clock tick), else the lane of a changed variable.
+        # A clock tick is drawn on the lane of the time.
         if self.lanes[first_extra].variable is None and not step.is_tick:
             return first_extra
         return next(iter(self._written_lanes(number, self.lanes)), None)
@@ -334,6 +343,7 @@ class _DiagramBuilder:
             state=state,
             partners=others,
             callee=others[0] if is_call else None,
+            is_idle_call=is_call and not fails and self._leaves_unchanged(number, others[0]),
             writes=tuple(self._written_lanes(number, self.lanes)),
             failure=step.failure,
             partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
@@ -343,6 +353,12 @@ class _DiagramBuilder:
             is_titled=bool(step.title),
             lane_values=values,
         )
+
+    def _leaves_unchanged(self, number: int, lane: int) -> bool:
+        """Return True if the node on a lane has state of its own, and step `number` changes none of it."""
+        node = list(self.node_lanes)[lane]
+        before, after = (node_state(step.state, node) for step in self.steps[number - 1 : number + 1])
+        return bool(before) and before == after
 
     def _full_variable_values(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
         """Yield the variables that a row shows in full: all in the first row, later those that the view selects."""
@@ -380,6 +396,9 @@ class _DiagramBuilder:
             is_cut_off = (target, "down") in ongoing or ((source, "apart") in ongoing) != ((target, "apart") in ongoing)
             if response is not None and response.is_rejected and is_cut_off:
                 status, response = "in flight", None
+            # A rejection is a fact about the last state, and without an addressee there is no lane to draw it on.
+            if response is not None and response.is_rejected and target is None:
+                status = "in flight"
             yield MessageArrow(
                 status,
                 edge.start,

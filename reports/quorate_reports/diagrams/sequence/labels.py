@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from math import ceil
 
 from quorate_reports.diagrams.palette import SHADE_COUNT
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram import DiagramRow, Lane, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
@@ -28,6 +28,14 @@ MAX_FIELD_CHARS = 90
 """A message with longer fields shows only those that distinguish it from the other messages."""
 STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
 DOT_SIZE = 10
+MARK_WIDTH = 14
+
+
+def lane_label(lane: Lane, width: float) -> ShapeBlock:
+    """Return the header of a lane. That of a variable says so, because a variable takes no steps."""
+    if lane.variable is None:
+        return paragraph(lane.name, width, "head")
+    return stack([paragraph("variable", width, "soft kind"), paragraph(lane.name, width, "soft")])
 
 
 def step_label(row: DiagramRow, width: float) -> ShapeBlock:
@@ -55,7 +63,10 @@ def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Sha
 
 
 def milestone_label(text: str, width: float) -> ShapeBlock:
-    return framed(paragraph(f"◆ {text}", width - 14, "inverse"), "milestone", 7)
+    """Return a milestone, with its mark next to the first line of its text."""
+    mark, body = paragraph("◆", width, "inverse"), paragraph(text, width - 14 - MARK_WIDTH, "inverse")
+    content = ShapeBlock(MARK_WIDTH + body.width, body.height, (*mark.shapes, *body.at(MARK_WIDTH, 0)))
+    return framed(content, "milestone", 7)
 
 
 def shade_class(value: LaneValue | Cell) -> str:

@@ -6,12 +6,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from string import digits
 from typing import Literal
+from zlib import crc32
 
 from quorate.data.trace import Data, StatePath
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, record_fields
 from quorate_reports.text.values import format_value
 
 ValueKind = Literal["enum", "number", "sequence", "node_set", "text"]
+
+MEMBER_SHADES = (4, 2, 6, 1, 5, 8, 3, 7)
+"""The shades from which the name of an enum member selects. Shade 0, gray, is for the initial member."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +52,7 @@ class LaneValue:
 class ValueStyle:
     """The kind and the shades that the values with one label share on all lanes.
 
-    If `first_shade` is given, the values color their lanes, with the shades from that index on.
+    If `first_shade` is given, the values color their lanes, a boolean with the shades from that index on.
     """
 
     def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], first_shade: int | None = None) -> None:
@@ -59,9 +63,12 @@ class ValueStyle:
         self._fields = _distinguishing_fields(elements)
         self._nodes = _nodes_like(elements, nodes) if self.kind == "node_set" else []
         keys = [self._cell_parts(element)[0] for element in elements] if self.kind == "sequence" else []
-        if colors_lane:
-            keys = ["False", "True"] if isinstance(values[0], bool) else [format_value(value) for value in values]
+        if colors_lane and isinstance(values[0], bool):
+            keys = ["False", "True"]
         self._shades = {key: shade for shade, key in enumerate(dict.fromkeys(keys), first_shade or 0)}
+        if colors_lane and not keys:
+            initial = sorted(format_value(tracked.history[0]) for tracked in group)
+            self._shades = _member_shades(map(format_value, values), max(initial, key=initial.count))
         self.shade_count = len(self._shades)
 
     def lane_value(self, tracked: TrackedVariable, row: int, deciding: Sequence[StatePath]) -> LaneValue:
@@ -91,6 +98,18 @@ class ValueStyle:
 
     def _cell_parts(self, element: Data) -> list[str]:
         return [format_value(element[name]) for name in self._fields] or [format_value(element)]
+
+
+def _member_shades(members: Iterable[str], initial: str) -> dict[str, int]:
+    """Return the shade of each enum member. It depends on the name, not on the order in which a trace shows the
+    members, unless an earlier member has the same shade. Traces do not record the order of declaration."""
+    shades = {initial: 0}
+    for member in members:
+        if member not in shades:
+            start = crc32(member.encode(errors="replace")) % len(MEMBER_SHADES)
+            choices = MEMBER_SHADES[start:] + MEMBER_SHADES[:start]
+            shades[member] = next((shade for shade in choices if shade not in shades.values()), choices[0])
+    return shades
 
 
 def is_blank(value: Data) -> bool:

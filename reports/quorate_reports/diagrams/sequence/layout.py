@@ -1,19 +1,23 @@
 """Pixel layout of a sequence diagram.
 
 Every label is wrapped into the gap to the right of a lane. Within a row, the labels of a gap are stacked, and each
-horizontal arrow has a height of its own. Labels therefore overlap neither each other nor lanes nor arrows.
+horizontal arrow has a height of its own. Labels therefore overlap neither each other nor arrows, and only a long
+milestone covers a lane.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import product
 
 from quorate_reports.diagrams.sequence.arrow_routing import (
     LANE_WIDTH,
     STUB_LENGTH,
     Tracks,
     arrowhead,
+    call_arrow,
     departure_side,
     descending_wire,
     home_lane,
@@ -25,13 +29,23 @@ from quorate_reports.diagrams.sequence.arrow_routing import (
 )
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import (
+    lane_label,
     message_label,
     milestone_label,
     note_label,
     state_label,
     step_label,
 )
-from quorate_reports.diagrams.sequence.shapes import Rect, Shape, ShapeBlock, Stroke, Text, paragraph
+from quorate_reports.diagrams.sequence.shapes import (
+    CHAR_PX,
+    LINE_HEIGHT,
+    Rect,
+    Shape,
+    ShapeBlock,
+    Stroke,
+    Text,
+    paragraph,
+)
 
 MAX_WIDTH = 1280
 """Labels are wrapped to keep a diagram within this width, but never to less than `MIN_WRAP`."""
@@ -40,6 +54,7 @@ MIN_LABEL_WIDTH = 70
 MARGIN, NUMBER_WIDTH, LOOP_WIDTH = 20, 56, 24
 NOTES_MARGIN = 8
 ROW_PADDING, LABEL_SPACING = 6, 3
+FRAME_WIDTH = 16
 HALF_LINE = 9
 """The distance from the top of a label to the middle of its first line."""
 STUB_WIDTH = STUB_LENGTH + 4
@@ -73,12 +88,20 @@ def compute_layout(diagram: SequenceDiagram, max_width: float) -> DiagramLayout:
     natural = _LayoutPass(diagram, tracks, [MAX_WRAP] * (len(diagram.lanes) + 1))
     natural.run()
     available = max_width - (natural.width - sum(natural.widths))
-    *gaps, notes = natural.used
-    for limit in range(MAX_WRAP, MIN_WRAP - 1, -2):
-        widths = [*(min(width, limit) for width in gaps), min(notes, limit * 4 // 3)]
+    # Identifiers are broken only if the diagram does not fit otherwise.
+    for floors, limit in product((natural.unbroken, [0.0] * len(natural.used)), range(MAX_WRAP, MIN_WRAP - 1, -2)):
+        limits = [*[limit] * len(diagram.lanes), limit * 4 // 3]
+        widths = [min(used, max(floor, most)) for used, floor, most in zip(natural.used, floors, limits, strict=True)]
         if sum(widths) <= available:
             break
     return _LayoutPass(diagram, tracks, widths).run()
+
+
+def _identifier_width(block: ShapeBlock) -> float:
+    """Return the width that a label needs for its longest identifier, with a frame and the punctuation after it."""
+    texts = (shape.content for shape in block.shapes if isinstance(shape, Text))
+    longest = max((len(word) for text in texts for word in re.findall(r"\w+\S{0,2}", text)), default=0)
+    return round(longest * CHAR_PX) + FRAME_WIDTH
 
 
 class _LayoutPass:
@@ -88,6 +111,8 @@ class _LayoutPass:
         self.diagram, self.tracks, self.widths = diagram, tracks, widths
         self.notes_gap = len(diagram.lanes)
         self.used = [*[float(MIN_LABEL_WIDTH)] * (self.notes_gap - 1), 0.0, 0.0]
+        # The width that each gap needs for its longest identifier.
+        self.unbroken = [0.0] * len(widths)
         self.number_x = MARGIN + LOOP_WIDTH * diagram.returns
         self.lane_xs: list[float] = []
         self.lefts: list[float] = []
@@ -116,9 +141,10 @@ class _LayoutPass:
             self._place_row(number, by_row.get(number, []))
             rows.append(self.shapes)
             tops.append(max(*self.free, self.row_ys[-1] + HALF_LINE + LABEL_SPACING) + ROW_PADDING - LABEL_SPACING)
-        names = [paragraph(lane.name, self.widths[gap], "head") for gap, lane in enumerate(diagram.lanes)]
+        names = [lane_label(lane, self.widths[gap]) for gap, lane in enumerate(diagram.lanes)]
         for gap, name in enumerate(names):
             self.used[gap] = max(self.used[gap], name.width)
+            self.unbroken[gap] = max(self.unbroken[gap], _identifier_width(name))
         title = paragraph("other state" if self.used[-1] else "", self.widths[-1], "soft")
         self.used[-1] = max(self.used[-1], title.width)
         return DiagramLayout(
@@ -135,6 +161,7 @@ class _LayoutPass:
             self.shapes += block.at(self.lefts[gap] + x, top)
             self.free[gap] = top + block.height + LABEL_SPACING
             self.used[gap] = max(self.used[gap], block.width + indent)
+            self.unbroken[gap] = max(self.unbroken[gap], _identifier_width(block) + indent)
         return top
 
     def _reserve_line(self, first: int, second: int, y: float) -> None:
@@ -161,13 +188,24 @@ class _LayoutPass:
         self._place_milestones(number, y)
 
     def _place_milestones(self, number: int, y: float) -> None:
-        """Place each milestone on the lane whose name it starts with, or else on the lane of its step."""
+        """Place each milestone on the lane of the node that it is about, or else on the lane of its step."""
         diagram, own = self.diagram, self.diagram.rows[number].lane or 0
         for text in diagram.rows[number].milestones:
-            gap = next((gap for gap, lane in enumerate(diagram.lanes) if text.startswith(f"{lane.name} ")), own)
-            self._put(gap, milestone_label(text, self.widths[gap]), y - HALF_LINE)
+            named = diagram.named_lane(text)
+            self._place_milestone(number, text, own if named is None else named, y - HALF_LINE)
         if number == len(diagram.rows) - 1 and diagram.loop is not None and not diagram.returns:
             self._put(own, paragraph("↻ the run stays here forever", self.widths[own], "new bad"), y + HALF_LINE)
+
+    def _place_milestone(self, number: int, text: str, gap: int, top: float) -> None:
+        """Place a milestone in a gap. Rather than wrap, it extends over the next lanes where no message descends."""
+        last, label = gap, milestone_label(text, self.widths[gap])
+        while label.height > 2 * LINE_HEIGHT and self.widths[gap] < MAX_WRAP and last < self.notes_gap:
+            if not all(self.tracks.is_clear(last + 1, side, number) for side in (-1, 1)):
+                break
+            last += 1
+            label = milestone_label(text, self.lefts[last] + self.widths[last] - self.lefts[gap])
+        self._put(gap, label, max(top, *self.free[gap : last + 1]))
+        self.free[gap : last + 1] = [self.free[gap]] * (last + 1 - gap)
 
     def _place_step(self, row: DiagramRow, arrivals: Sequence[float]) -> float:
         """Place a step's mark, label and calls below the messages that arrive at it, and return its height."""
@@ -191,7 +229,8 @@ class _LayoutPass:
             if is_cut:
                 self.shapes.append(Stroke("cut", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}"))
             elif other == row.callee:
-                self.shapes += straight_arrow("call", x, self.lane_xs[other] + (REACH if other < lane else -REACH), y)
+                end = self.lane_xs[other] + (REACH if other < lane else -REACH)
+                self.shapes += call_arrow(x, end, y, is_idle=row.is_idle_call)
             else:
                 self.shapes += link(x, self.lane_xs[other], y, is_write=other not in row.partners)
         if row.lane is not None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from quorate_reports.diagrams.sequence.arrow_routing import link, straight_arrow
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, straight_arrow
+from quorate_reports.diagrams.sequence.diagram import IDLE_CALL, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
-from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, paragraph
+from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, framed, paragraph
 from quorate_reports.text.values import printable
 
 ARROW_MEANINGS = {
@@ -46,8 +46,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     """Yield a sample and the meaning of each mark that the diagram uses."""
     rows = diagram.rows
     values = [value for row in rows for values in row.lane_values for value in values]
-    if any(row.callee is not None for row in rows):
-        yield _line(straight_arrow("call", 0, SAMPLE_WIDTH, 7)), "call"
+    for is_idle in sorted({row.is_idle_call for row in rows if row.callee is not None}):
+        yield _line(call_arrow(0, SAMPLE_WIDTH, 7, is_idle=is_idle)), IDLE_CALL if is_idle else "call"
     if any(partner != row.callee for row in rows for partner in row.partners):
         yield _line(link(0, SAMPLE_WIDTH - 4, 7, is_write=False)), "takes part"
     statuses = {arrow.status for arrow in diagram.arrows}
@@ -69,6 +69,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     unprompted = (row for number, row in enumerate(rows) if number not in diagram.incoming_arrows)
     if any(row.lane is not None and set(row.writes) - {row.lane} for row in unprompted):
         yield _line(link(0, SAMPLE_WIDTH - 3, 7, is_write=True)), "writes"
+    if any(row.milestones for row in rows):
+        yield framed(paragraph("◆", SAMPLE_WIDTH, "inverse"), "milestone"), "milestone"
     if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
 

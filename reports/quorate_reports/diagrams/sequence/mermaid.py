@@ -58,7 +58,8 @@ class _MermaidWriter:
         diagram = self.diagram
         yield "sequenceDiagram"
         for number, lane in enumerate(diagram.lanes):
-            yield f"    participant {self._lane_id(number)} as {escape_mermaid(lane.name) or '#32;'}"
+            name = lane.name if lane.variable is None else f"variable {lane.name}"
+            yield f"    participant {self._lane_id(number)} as {escape_mermaid(name) or '#32;'}"
         if any(arrow.source is None for arrow in diagram.arrows):
             yield f"    participant {UNKNOWN_SENDER} as …"
         loop_start = None if diagram.loop is None or not diagram.returns else diagram.loop + 1
@@ -90,10 +91,14 @@ class _MermaidWriter:
             yield f"rect {'rgba(197, 34, 31, 0.15)' if row.highlight == 'bad' else 'rgba(19, 115, 51, 0.15)'}"
         yield f"Note over {self._note_lanes(row)}: {self._note_text(row)}"
         if row.lane is not None and row.callee is not None:
-            yield f"{self._lane_id(row.lane)}->>{self._lane_id(row.callee)}: {escape_mermaid(row.short_call)}"
+            arrow, remark = ("-->>", " (changes nothing there)") if row.is_idle_call else ("->>", "")
+            label = escape_mermaid(row.short_call + remark)
+            yield f"{self._lane_id(row.lane)}{arrow}{self._lane_id(row.callee)}: {label}"
         yield from self._value_notes(number)
         for milestone in row.milestones:
-            yield f"Note over {self._all_lanes()}: ◆ {escape_mermaid(milestone)}"
+            lane = self.diagram.named_lane(milestone)
+            lanes = self._all_lanes() if lane is None else self._lane_id(lane)
+            yield f"Note over {lanes}: ◆ {escape_mermaid(milestone)}"
         if row.highlight in ("bad", "good"):
             yield "end"
         yield from map(self._arrow_line, self.diagram.undelivered_arrows.get(number, ()))
@@ -124,7 +129,7 @@ class _MermaidWriter:
     def _arrow_line(self, arrow: MessageArrow) -> str:
         # An unreceived message without an addressee is drawn back to its sender.
         target = arrow.source if arrow.target is None else arrow.target
-        remark = REMARKS.get(arrow.status, arrow.outcome)
+        remark = arrow.outcome or REMARKS.get(arrow.status)
         suffix = f" ({remark})" if remark else ""
         if arrow.start is None:
             suffix += " (initially in flight)"

@@ -10,9 +10,10 @@ BASE_CSS = f"""
 .q .head, .q .new, .q .step, .q .inverse, .q .fate {{ font-weight: 600; }}
 .q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
 .q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
+.q text.kind {{ font-style: italic; }}
 .q .band {{ fill-opacity: 0.09; }}
 .q .down {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
-.q .guess, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
+.q .guess, .q .dashed, .q .in-flight .wire, .q .wire.in-flight {{ stroke-dasharray: 4 3; }}
 .q .again .wire, .q .wire.again {{ stroke-dasharray: 9 3 2 3; }}
 .q .kept .wire, .q .wire.kept {{ stroke-dasharray: 12 4; }}
 .q .read .wire, .q .wire.read {{ stroke-dasharray: 1.5 2.5; }}
@@ -40,7 +41,7 @@ def _theme_css(p: Palette) -> str:
 .q .link {{ stroke: {p.line}; }} .q .written, .q .band.cycle {{ fill: {p.shared}; }}
 .q .wire {{ stroke: {p.node}; }} .q .tip {{ fill: {p.node}; stroke: {p.node}; }} .q .hollow {{ fill: {p.ground}; }}
 .q .box {{ fill: {p.ground}; stroke: {p.soft}; }} .q .box.fault {{ fill: {p.warn_fill}; stroke: {p.warn}; }}
-.q .apart, .q .cut, .q .stop, .q .ignored .wire, .q .wire.ignored {{ stroke: {p.warn}; }}
+.q .apart, .q .cut, .q .stop, .q .ignored .wire, .q .wire.ignored, .q .wire.idle {{ stroke: {p.warn}; }}
 .q .fate.ignored, .q .stop {{ fill: {p.warn}; }}
 .q .milestone, .q .band.reached {{ fill: {p.milestone}; }} .q .band.here, .q .mark.here {{ fill: {p.node}; }}
 .q .band.bad, .q text.bad, .q .mark.bad, .q .blamed, .q .fate.lost {{ fill: {p.bad}; }}

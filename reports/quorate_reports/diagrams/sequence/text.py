@@ -6,7 +6,14 @@ from collections.abc import Iterator
 from itertools import accumulate
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, Outage, SequenceDiagram, build_diagram
+from quorate_reports.diagrams.sequence.diagram import (
+    IDLE_CALL,
+    DiagramRow,
+    MessageArrow,
+    Outage,
+    SequenceDiagram,
+    build_diagram,
+)
 from quorate_reports.diagrams.sequence.text_values import (
     Placement,
     blame_mark,
@@ -93,6 +100,7 @@ class _TextDiagramWriter:
         diagram, statuses = self.diagram, {arrow.status for arrow in self.diagram.arrows}
         entries = {
             "●: takes part in the step, or is changed by it": any(map(_marked_lanes, diagram.rows)),
+            f"┈▷: {IDLE_CALL}": any(row.is_idle_call for row in diagram.rows),
             "═▶: read from the network, not consumed": "read" in statuses,
             "─⊘: delivered, but ignored or rejected": "ignored" in statuses,
             "╌▷: still in flight": "in flight" in statuses,
@@ -195,7 +203,9 @@ class _TextDiagramWriter:
             line[self.lane_xs[partner]] = "●"
         if row.lane is not None and row.callee is not None:
             x, is_rightward = self.lane_xs[row.callee], row.callee > row.lane
-            line[x - 1 if is_rightward else x + 1] = "▶" if is_rightward else "◀"
+            if row.is_idle_call:
+                self._draw_horizontal(line, self.lane_xs[row.lane], x, "┈")
+            line[x - 1 if is_rightward else x + 1] = ("◁▷" if row.is_idle_call else "◀▶")[is_rightward]
         if row.lane is not None:
             line[self.lane_xs[row.lane]] = "✗" if row.failure == "crash" or row.fails else "□" if row.is_guess else "■"
         return line

@@ -105,6 +105,31 @@ def _components(value: Data) -> dict[tuple[str, str], Data]:
     return {(name, f".{printable(name)}"): item for name, item in record_fields(value).items()}
 
 
+def node_state(state: Mapping[str, Data], node: str) -> list[tuple[str, Data]]:
+    """Return what the variables hold about a node: the map entries under its name, and the other values that name it.
+
+    An entry under the name of another node, such as `votes[s1]`, belongs to that node whatever it contains.
+    """
+    parts = list[tuple[str, Data]]()
+    for name, value in state.items():
+        match value:
+            case {"#map": list(pairs)}:
+                parts += [(name, pair) for pair in pairs if _mentions(pair[0], node)]
+            case {"#set": list(items)} | {"#bag": list(items)} | list(items):
+                parts += [(name, item) for item in items if _mentions(item, node)]
+            case _ if fields := record_fields(value):
+                parts += node_state({f"{name}.{field}": item for field, item in fields.items()}, node)
+            case _ if _mentions(value, node):
+                parts.append((name, value))
+    return parts
+
+
+def _mentions(value: Data, node: str) -> bool:
+    if isinstance(value, dict | list):
+        return any(_mentions(item, node) for item in (value.values() if isinstance(value, dict) else value))
+    return bool(value == node)
+
+
 def messages_in(value: Data) -> list[Data] | None:
     """Return the messages in a set, a bag or a map of queues, or None if `value` holds anything else."""
     match value:
