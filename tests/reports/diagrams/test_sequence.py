@@ -178,14 +178,14 @@ def test_equal_messages_are_matched_in_fifo_order():
     ]
 
 
-def test_steps_are_assigned_to_node_or_variable_lanes(post, troubled):
+def test_steps_are_assigned_to_lanes_other_than_variables(post, troubled):
     diagram = build_diagram(post)
-    # A step without a node goes in the lane of the variable that it changes.
+    # A step without a node is not taken by the variable that it changes.
     assert [(lane.name, lane.is_node) for lane in diagram.lanes] == [
-        ("a", True), ("b", True), ("c", True), ("count", False),
+        ("a", True), ("b", True), ("c", True), ("stamp", False), ("count", False),
     ]  # fmt: skip
     assert [row.lane for row in diagram.rows] == [None, 0, 1, 2, 3, 1, 1]
-    assert {row.writes for row in diagram.rows[1:]} == {(3,)}
+    assert {row.writes for row in diagram.rows[1:]} == {(4,)}
     # Network faults need no lane.
     assert [row.lane for row in build_diagram(troubled).rows] == [None, 0, 2, None, None, None, None, 2, 1, 0, 1, 1, 0]
 
@@ -257,7 +257,7 @@ def test_idle_nodes_are_omitted_above_lane_limit(post):
     names = tuple("abcdefghijkl")
     diagram = build_diagram(replace(post, lanes=names))
     assert len(names) > MAX_NODE_LANES
-    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "count"]
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "stamp", "count"]
 
 
 def test_a_model_without_nodes_has_one_lane():

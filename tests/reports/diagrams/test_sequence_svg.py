@@ -72,7 +72,7 @@ def test_enum_colors_the_lane_from_the_step_that_changes_it(election):
 
 
 def test_values_appear_where_they_change_and_in_the_last_row(election):
-    assert texts(row_of(election, 1)) == ["act", "1", "LEADER", "term", "7", "◆ s1 leads"]
+    assert texts(row_of(election, 1)) == ["act", "1", "LEADER", "term", "7", "◆", "s1 leads"]
     assert texts(row_of(election, 2)) == ["act", "2", "LEADER", "term", "7", "log", "1", "2", "votes", "FOLLOWER"]
 
 
@@ -92,6 +92,8 @@ def test_legend_explains_only_what_is_drawn(election):
         "call",
         "term of each element of log",
         dots,
+        "◆",
+        "milestone",
         "decides the violation",
     ]
 
