@@ -107,10 +107,12 @@ def generate(database: str, seed: int, features: Collection[str], level: str | N
     return _Generator(rng, Program(database, level or rng.choice(LEVELS[database]), frozenset(active))).build()
 
 
-def scripted(level: str, features: Collection[str], transactions: list[list[tuple[str, str]]]) -> Program:
-    """Return a PostgreSQL program with one transaction per client, given as (call, SQL) pairs."""
+def scripted(
+    level: str, features: Collection[str], transactions: list[list[tuple[str, str]]], database: str = "postgres"
+) -> Program:
+    """Return a program with one transaction per client, given as (call, SQL) pairs."""
     active = {*features, *["three_clients"] * (len(transactions) == 3)}
-    return _ScriptedGenerator(Program("postgres", level, frozenset(active)), transactions).build()
+    return _ScriptedGenerator(Program(database, level, frozenset(active)), transactions).build()
 
 
 class _Generator:
@@ -487,7 +489,8 @@ class _ScriptedGenerator(_Generator):
         self.transactions = iter(transactions)
 
     def method(self) -> list[Statement]:
-        self.statements, self.indent = [Statement(f"BEGIN ISOLATION LEVEL {self.program.level}")], 2
+        begin = "BEGIN" if self.is_mariadb else f"BEGIN ISOLATION LEVEL {self.program.level}"
+        self.statements, self.indent = [Statement(begin)], 2
         self.emit("with self.db.atomic():")
         self.indent += 1
         for call, sql in next(self.transactions):

@@ -60,8 +60,8 @@ class InnodbWriter(InnodbBaseWriter):
         return self.emit(f"self._{name}_lock[r_] = W" if writes else f"self._{name}_share[r_].add(W)")
 
     def skip_row(self) -> list[ast.stmt]:
-        """Emit nothing, because the scan itself takes the row off the work list."""
-        return []
+        """Emit the effect of a skipped row on an index search, which goes on and may lock the next gap."""
+        return self.emit(f"self._{self.table.name}_uncertain.add(W)") if self.locks_index_gaps() else []
 
     def emit_locking_scan(self) -> list[ast.stmt]:
         """Emit the scan that locks and processes the latest rows one by one."""
@@ -100,8 +100,11 @@ class InnodbWriter(InnodbBaseWriter):
 
     def lock_row_gap(self) -> list[ast.stmt]:
         """Emit the gap lock that a scan of the primary key takes at the current id."""
-        is_locked = self.splitter.isolation.locks_gaps and self.lookup is None
-        return self.emit(f"self._{self.table.name}_gap_id[W].add(r_)") if is_locked else []
+        if not self.splitter.isolation.locks_gaps or self.lookup is not None:
+            return []
+        if self.query.lock in ("nowait", "skip"):
+            return self.fill(innodb_templates.lock_gap_without_waiting, WRITES=not self.is_shared)
+        return self.emit(f"self._{self.table.name}_gap_id[W].add(r_)")
 
     def find_holder(self, *, writes: bool) -> list[ast.stmt]:
         """Emit the code that sets `holder_` to the client that blocks the scan at the current row, or to None."""
@@ -109,6 +112,8 @@ class InnodbWriter(InnodbBaseWriter):
             return self.fill(innodb_templates.find_holder, WRITES=writes)
         column, [value] = self.lookup.index.column, self.lookup.comparison.comparators
         by_key = self.fill(innodb_templates.find_key_holder, COLUMN=column, VALUE=value, WRITES=writes)
+        if self.locks_index_gaps() and self.can_wait:
+            by_key += self.fill(innodb_templates.note_queued_key, COLUMN=column, VALUE=value)
         if not self.lookup.index.is_nullable:
             return by_key
         by_row = self.fill(innodb_templates.find_holder, WRITES=writes)
@@ -163,6 +168,7 @@ class InnodbWriter(InnodbBaseWriter):
         write = self.fill(
             innodb_templates.insert,
             NEW=self.new_row(),
+            IS_DUE=self.is_insert_due(),
             CLAIM_ID=claim_id,
             PUT=self.fill(templates.insert_row),
             CLASH=self.check_unique(self.table.unique, undo + self.on_conflict("s_")),
@@ -174,6 +180,18 @@ class InnodbWriter(InnodbBaseWriter):
             return self.fill(innodb_templates.insert_at_free_id, IN_SQL=self.emit_sql_hint(), WRITE=write)
         key = self.splitter.lower_locals(query.key)
         return self.fill(innodb_templates.insert_at_given_id, KEY=key, IN_SQL=self.emit_sql_hint(), WRITE=write)
+
+    def is_insert_due(self) -> ast.expr:
+        """Return the condition that an INSERT has yet to add its row. An upsert that found a duplicate never does."""
+        is_due = self.expr(f"r_ not in self._{self.table.name}_begun or self._{self.table.name}_lock[r_] != W")
+        if self.query.on_conflict != "update":
+            return is_due
+        for key in self.table.unique:
+            awaits = self.scope.expression(
+                innodb_templates.awaits_duplicate, HAS_KEY=self.key_tests(key)["OLD_HAS_KEY"]
+            )
+            is_due = self.expr("IS_DUE and not AWAITS", IS_DUE=is_due, AWAITS=awaits)
+        return is_due
 
     def upsert(self, row: str) -> list[ast.stmt]:
         return self.fill(

@@ -51,6 +51,21 @@ def locking_scan(
 
 
 @template
+def lock_gap_without_waiting(self: Any, W: Any, r_: Any, WRITES: Any) -> None:
+    """Lock the gap at an id, unless the next record is locked: one request covers both, and it is not queued."""
+    is_ahead_ = False
+    is_granted_ = True
+    for s_ in self.TABLE_id:
+        if s_ == r_:
+            is_ahead_ = True
+        if is_ahead_ and self._TABLE_has_id(s_):
+            is_granted_ = self._TABLE_in_the_way(W, s_, WRITES) is None
+            break
+    if is_granted_:
+        self._TABLE_gap_id[W].add(r_)
+
+
+@template
 def mark_all_rows(self: Any, W: Any) -> None:
     """Put every row on the work list."""
     for r_ in self.TABLE_id:
@@ -238,6 +253,7 @@ def insert(
     W: Any,
     r_: Any,
     NEW: Any,
+    IS_DUE: Any,
     CLAIM_ID: Block,
     PUT: Block,
     CLASH: Block,
@@ -247,7 +263,7 @@ def insert(
 ) -> None:
     """Insert a row. It is marked as begun, so its id stays taken while a later check waits."""
     new_ = NEW
-    if r_ not in self._TABLE_begun or self._TABLE_lock[r_] != W:
+    if IS_DUE:
         CLAIM_ID()
         PUT()
         self._TABLE_begun.add(r_)
@@ -256,6 +272,16 @@ def insert(
     self._TABLE_begun.discard(r_)
     TITLE()
     RESULT()
+
+
+@template
+def awaits_duplicate(self: Any, W: Any, r_: Any, HAS_KEY: Any) -> Any:
+    """Test whether an upsert resumes after waiting for another row that has one of its unique keys."""
+    return (
+        self._doing[W] == self._Place.LABEL_waits
+        and self._TABLE_asks[W] is not None
+        and any(s_ != r_ and s_ == self._TABLE_asks[W].row and HAS_KEY for s_ in self.TABLE_id)
+    )
 
 
 @template
@@ -325,6 +351,13 @@ def make_uncertain(self: Any, W: Any, CONDITION: Any) -> None:
     """Mark the clients with locks in the table as uncertain."""
     if CONDITION:
         self._TABLE_make_uncertain(W)
+
+
+@template
+def note_queued_key(self: Any, W: Any, holder_: Any, VALUE: Any) -> None:
+    """Mark a client that waits for a unique key that no client has locked. Its request covers the gap below the key."""
+    if holder_ is not None and not any(VALUE in self._TABLE_keys_COLUMN[v_] for v_ in self._Client):
+        self._TABLE_uncertain.add(W)
 
 
 @template
@@ -416,7 +449,9 @@ def lock_parent(self: Any, W: Any, new_: Any, IS_NEW: Any, WAIT: Block, CHANGED:
                 if holder_ is not None:
                     self._PARENT_asks[W] = self._PARENT_asked(row=p_, writes=False)
                     WAIT()
-                self._PARENT_asks[W] = None
+                # A request for the parent of a later foreign key keeps its place in the queue.
+                if self._PARENT_asks[W] is not None and self._PARENT_asks[W].row == p_:
+                    self._PARENT_asks[W] = None
                 CHANGED()
                 if self._PARENT_now(W, p_) is None:
                     self._PARENT_make_uncertain(W)

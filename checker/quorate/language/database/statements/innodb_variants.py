@@ -251,6 +251,21 @@ class _PossibleWait(_Variant):
         return self.emit(*(f"require_({test})" for test in tests)) + super().precondition()
 
     def guard(self) -> list[ast.stmt]:
+        return self.emit(f"require_({' or '.join([self.may_block(), *self.late_causes()])})")
+
+    def late_causes(self) -> list[str]:
+        """Return the conditions under which the statement's own unique checks may make the blocker uncertain."""
+        if self.stage not in ("index", "upsert") or self.query.op == "delete":
+            return []
+        name = self.table.name
+        causes = [f"self._{name}_has_dead"] if any(key in self.table.unique for key in self.changed_keys()) else []
+        if self.splitter.isolation.locks_gaps:
+            columns = (index.column for index in self.changed_indexes() if index.has_key_locks)
+            causes += [f"len(self._{name}_keys_{column}[{BLOCKER}]) > 0" for column in columns]
+        return causes
+
+    def may_block(self) -> str:
+        """Return the condition that the blocker may hold a lock that the model does not track."""
         name = self.table.name
         tests = [f"{BLOCKER} in self._{name}_uncertain"]
         if self.stage in ("index", "upsert"):
@@ -259,7 +274,7 @@ class _PossibleWait(_Variant):
                 if self.query.op != "delete":
                     is_uncertain += f" and (len(self._{other}_dead) > 0 or {BLOCKER} in self._{other}_anywhere)"
                 tests.append(f"({is_uncertain})")
-        return self.emit(f"require_({' or '.join(tests)})")
+        return " or ".join(tests)
 
     def is_scanned(self) -> ast.expr:
         is_here = self.expr(self.is_here)
@@ -296,7 +311,8 @@ class _PossibleWait(_Variant):
         tests = [self.expr(self.is_here)]
         if self.query.op == "update":
             tests.append(self.key_changes(tuple(column for key in self.changed_keys() for column in key)))
-        return self.fill(templates.run_if, CONDITION=conjoin(tests, self.where), BODY=self.meet_lock())
+        meet = self.emit(f"require_({self.may_block()})") + self.meet_lock()
+        return self.fill(templates.run_if, CONDITION=conjoin(tests, self.where), BODY=meet)
 
     def meet_lock(self) -> list[ast.stmt]:
         code = self.emit(f"holder_ = {BLOCKER}", 'title_(self, "(possible lock conflict)")')
