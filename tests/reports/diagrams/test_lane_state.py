@@ -7,11 +7,12 @@ import pytest
 
 from quorate import Int, Model, invariant
 from quorate.data.errors import LoadError
-from quorate.data.trace import StepData, Trace
+from quorate.data.trace import Fault, StepData, Trace
 from quorate.execution.property_read_set import with_property_info
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import MessageArrow, build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence
 from quorate_reports.formats.trace_file import trace_from_data, trace_to_json
 from quorate_reports.text.columns import text_width
@@ -222,3 +223,8 @@ def test_a_call_that_changes_nothing_at_the_callee_is_dashed():
 def test_a_milestone_belongs_to_the_node_that_it_names():
     texts = "entry 1 committed on s2", "s2 follows s1", "both s1 and s2 lead", "s22 leads"
     assert list(map(build_diagram(TRACE).named_lane, texts)) == [1, 1, None, None]
+
+
+def test_a_failing_step_shows_the_values_that_it_reads():
+    fault = Fault("range", "2 is not in 0..1", "act", {"i": "s1"}, values=(("self.term[i]", "1"),))
+    assert "where self.term[i] = 1" in sequence_to_svg(build_diagram(replace(TRACE, kind="fault", fault=fault)))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
-from quorate.data.trace import RECIPIENT_FIELDS, Data, StepData, Trace
+from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import (
     actor_key,
     actor_names,
@@ -188,6 +188,8 @@ class SequenceDiagram:
     shows_initial_state: bool = False
     loop: int | None = None
     returns: bool = False
+    fault_context: tuple[str, ...] = ()
+    """The failing statement, to which the message of a failed step refers, and the values that it reads."""
 
     @property
     def node_lane_count(self) -> int:
@@ -262,6 +264,7 @@ class _DiagramBuilder:
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
             loop=trace.loop,
             returns=trace.returns(),
+            fault_context=() if trace.fault is None else tuple(map(printable, _fault_context(trace.fault))),
         )
 
     def _build_lanes(self) -> list[Lane]:
@@ -442,6 +445,13 @@ class _DiagramBuilder:
             elif step.failure in ("crash", "partition"):
                 recoveries[number] = next_recovery.get(step.node if step.failure == "crash" else HEAL_KEY)
         return dict(reversed(recoveries.items()))
+
+
+def _fault_context(fault: Fault) -> Iterator[str]:
+    if fault.span is not None and (statement := fault.span.source_line().strip()):
+        yield f"line {fault.span.line}: {statement}"
+    if fault.values:
+        yield "where " + ", ".join(f"{name} = {value}" for name, value in fault.values)
 
 
 def _is_network_fault(step: StepData) -> bool:

@@ -109,7 +109,8 @@ class _SvgWriter:
         diagram = self.diagram
         prefix = paragraph("false:" if diagram.is_false and diagram.reasons else "", self.text_width, "new bad")
         indent = prefix.width and prefix.width + CHAR_PX
-        reasons = stack((paragraph(reason, self.text_width - indent) for reason in diagram.reasons), 3)
+        lines = (*diagram.fault_context, *diagram.reasons)
+        reasons = stack((paragraph(line, self.text_width - indent) for line in lines), 3)
         explanation = ShapeBlock(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
         return flow([explanation, paragraph(diagram.model_call, self.text_width, "soft")], 0, line_spacing=8)
 
