@@ -134,7 +134,7 @@ def test_explanations_of_random_conditions_agree_with_eval():
         if heading.endswith("of these hold:"):
             while reason.parts:
                 [reason] = reason.parts
-            assert listed == [part.line() for part in reason.denied]
+            assert listed == list(dict.fromkeys(part.line() for part in reason.denied))
             assert heading.startswith("Violated") == heading.endswith("because all of these hold:") == (not expected)
             seen[expected] += 1
     assert min(seen[key] for key in (True, False, "quantifier", "value")) >= 5, seen

@@ -151,13 +151,18 @@ def _differing_cells(node: ast.Compare, env: dict[str, Any], printer: SourcePrin
 
 
 def _tested_member(node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
-    """Return the cell of `x`, present or not, if `node` is `x in s` or `x not in s` for a set in the state."""
+    """Return the cell of `x`, present or not, if `node` is `x in s` or `x not in s` for a set in the state.
+
+    A message is a cell of its network in the same way.
+    """
     if len(node.ops) != 1 or not isinstance(node.ops[0], ast.In | ast.NotIn):
         return ()
     location, member = exact_location(node.comparators[0], env, printer), try_eval(node.left, env)
     data = _as_data(try_eval(node.comparators[0], env)) if location else None
+    element = _as_data(member)
     is_set = isinstance(data, dict) and "#set" in data
-    return (*location, show_value(member)) if is_set and not isinstance(member, EvalFailure) else ()
+    is_message = len(location) == 1 and data is None and isinstance(element, dict) and "tag" in element
+    return (*location, show_value(member)) if (is_set or is_message) and not isinstance(member, EvalFailure) else ()
 
 
 def _differing_keys(left: Any, right: Any) -> list[str]:

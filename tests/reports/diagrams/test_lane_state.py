@@ -5,10 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from quorate import Int, Model, invariant
+from quorate import Int, Model, check, invariant
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault, StepData, Trace
 from quorate.execution.property_read_set import with_property_info
+from quorate_models.paxos import IgnoresVotes
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import MessageArrow, build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
@@ -228,3 +229,12 @@ def test_a_milestone_belongs_to_the_node_that_it_names():
 def test_a_failing_step_shows_the_values_that_it_reads():
     fault = Fault("range", "2 is not in 0..1", "act", {"i": "s1"}, values=(("self.term[i]", "1"),))
     assert "where self.term[i] = 1" in sequence_to_svg(build_diagram(replace(TRACE, kind="fault", fault=fault)))
+
+
+@pytest.mark.slow
+def test_votes_are_blamed_where_the_deciding_messages_are_sent():
+    trace = check(IgnoresVotes, z3_time=0).verdict.trace
+    rows = build_diagram(trace, build_view(trace)).rows
+    blamed = [n for n, row in enumerate(rows) if any(value.is_blamed for lane in row.lane_values for value in lane)]
+    assert blamed == [n for n, step in enumerate(trace.steps) if step.action == "accept"]
+    assert len(blamed) == 4
