@@ -32,6 +32,8 @@ PAGES = [
     # tests/checker/language/database/ covers the same anomaly at every isolation level.
     pytest.param("how-to/model-transactions.md", marks=pytest.mark.full),
 ]
+PICTURES = {"how-to/model-processes.md": "process.svg", "how-to/model-transactions.md": "lost-update.svg"}
+"""The file in docs/images that shows a page's first counterexample."""
 TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
 """The elapsed time at the end of a check's statistics line."""
 # Make Hypothesis fast and deterministic; its defaults draw more examples, at random.
@@ -74,13 +76,14 @@ def test_page_shows_actual_command_output(name, quorate, repository, monkeypatch
     # Suppress progress lines, which a slow search would print.
     monkeypatch.setattr("quorate_reports.cli.progress.PLAIN_INTERVAL", 3_600.0)
     page = repository / "docs" / name
-    text, updated, offset = page.read_text(), "", 0
+    text, updated, offset, diagrams = page.read_text(), "", 0, []
     for block in BLOCK.finditer(text):
         updated += text[offset : block.start()]
         offset = block.end()
         language, body = block.groups()
         if language == "console":
             body = as_shown(body, quorate)
+            diagrams += [path.read_text() for path in Path().glob("quorate-out/*/*.svg")]
         else:
             files = {path.name: path.read_text() for path in Path().glob("*.py")}
             take_over(files, language, body, updated)
@@ -88,6 +91,10 @@ def test_page_shows_actual_command_output(name, quorate, repository, monkeypatch
                 Path(path).write_text(content)
         updated += f"```{language}\n{body}```"
     updated += text[offset:]
-    if os.environ.get("QUORATE_UPDATE_GOLDEN"):
-        page.write_text(updated)
-    assert updated == page.read_text()
+    expected = {page: updated}
+    if name in PICTURES:
+        expected[repository / "docs" / "images" / PICTURES[name]] = diagrams[0]
+    for path, content in expected.items():
+        if os.environ.get("QUORATE_UPDATE_GOLDEN"):
+            path.write_text(content)
+        assert content == path.read_text()
