@@ -29,6 +29,7 @@ from quorate.language.overrides import rebind_fairness, rebind_property
 from quorate.language.params import Constant, NodeCount, Param, capacity_scale, constant_to_data, unknown_parameter
 from quorate.language.properties.base import ExpectedViolation, Property
 from quorate.language.properties.fairness import apply_fairness
+from quorate.language.properties.lemma_uses import check_uses
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.property_templates import check_template_variables
 from quorate.language.random_arguments import ProbabilityError
@@ -236,9 +237,12 @@ class Model:
 
     @classmethod
     def model_lemmas(cls) -> tuple[Property, ...]:
-        """Return the invariants in `lemmas` that are not also properties. Raise LoadError for any other entry."""
+        """Return the invariants in `lemmas` that are not also properties. Raise LoadError for any other entry, and
+        for an unknown name in `uses`."""
         properties = cls.model_properties()
-        return tuple(dict.fromkeys(p for p in cls._property_list("lemmas") if p not in properties))
+        lemmas = tuple(dict.fromkeys(p for p in cls._property_list("lemmas") if p not in properties))
+        check_uses(cls, (*properties, *lemmas))
+        return lemmas
 
     @classmethod
     def _property_list(cls, attribute: str) -> list[Property]:

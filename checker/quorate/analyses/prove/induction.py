@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -137,7 +138,27 @@ class Prover:
             yield query, answer
 
     def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
-        return pool.answers(queries, self.stopped)
+        return self._answer_with_uses(pool, queries)
+
+    def _answer_with_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
+        """Answer each query from the hypotheses that its goal declares in `uses`, and failing that from all of them."""
+        originals = {self._restrict_to_uses(query): query for query in queries}
+        spent: dict[Query, float] = {}
+        for query, answer in pool.answers(list(originals), self.stopped):
+            if query.is_exact and answer.status != "yes":
+                spent[originals[query]] = answer.seconds
+            else:
+                yield originals[query], answer
+        for query, answer in pool.answers(list(spent), self.stopped):
+            yield query, dataclasses.replace(answer, seconds=answer.seconds + spent[query])
+
+    def _restrict_to_uses(self, query: Query) -> Query:
+        """Keep only the goal and its `uses` as hypotheses. None is added, so a dropped lemma is never assumed."""
+        goal = self.properties[query.goal]
+        if query.kind != "step" or goal.uses is None:
+            return query
+        used = tuple(n for n in query.hypotheses if n == query.goal or self.properties[n].name in goal.used_names)
+        return dataclasses.replace(query, hypotheses=used, is_exact=True)
 
     def proved_properties(self) -> set[int]:
         return set(self.proved_k)

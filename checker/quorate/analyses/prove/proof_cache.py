@@ -58,7 +58,7 @@ def cache_proofs(build: ModelBuild, proofs: Mapping[str, Proof], lemmas: tuple[F
 
 
 def proof_cache_path(build: ModelBuild, properties: Sequence[Property]) -> Path | None:
-    """Return the cache file for proofs of `properties`, keyed by the IR, the initial states and the lemmas.
+    """Return the cache file for proofs of `properties`, keyed by the IR, the initial states, the lemmas and `uses`.
 
     Return None if there are too many initial states to hash, or if the model does not compile.
     """
@@ -71,7 +71,8 @@ def proof_cache_path(build: ModelBuild, properties: Sequence[Property]) -> Path 
         system, lemmas = build.system(properties), build.system(build.model.model_lemmas()).properties
     except LoadError:
         return None
-    key = digest(f"{solver_cache_key('execution', 'analyses/prove')}\n{system!r}\n{lemmas!r}\n{states}")
+    uses = {prop.name: prop.used_names for prop in (*properties, *build.model.model_lemmas()) if prop.uses is not None}
+    key = digest(f"{solver_cache_key('execution', 'analyses/prove')}\n{system!r}\n{lemmas!r}\n{uses}\n{states}")
     return build.cache_dir / f"{key}.proof.json"
 
 

@@ -56,6 +56,7 @@ from quorate.language.generated_steps import step_labels
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
+from quorate.language.properties.lemma_uses import check_uses
 from quorate.language.state import State
 from quorate.language.unbounded_int import has_unbounded_int
 from quorate.search.verdicts import fault_result
@@ -113,6 +114,7 @@ def prove(
     invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
     candidates = list(dict.fromkeys([*goals, *helpers, *invariants]))
     _check_lemma_names(model, without, candidates)
+    check_uses(type(model), candidates)
     goals, candidates = ([prop for prop in group if prop.name not in without] for group in (goals, candidates))
     use_cache = bool(goals) and properties is None and lemmas is None and not without
     if use_cache:

@@ -41,6 +41,7 @@ class Query:
 
     `minimize_core` spends extra solver calls to drop unneeded hypotheses. For parameterized queries, `strategies` lists
     the solver modes to try in order: True for E-matching only, False for z3's full quantifier reasoning.
+    `is_exact` means that the user chose the hypotheses, so the solver does not try a subset of them first.
     """
 
     kind: Literal["trivial", "first", "step", "no failure", "idle"]
@@ -51,6 +52,7 @@ class Query:
     seconds: float = 60.0
     minimize_core: bool = True
     strategies: tuple[bool, ...] = (True, False)
+    is_exact: bool = False
 
 
 @dataclass(frozen=True)

@@ -86,7 +86,8 @@ class Counter(Model):
     Entry(
         "Q008",
         "non-property in `properties`",
-        "Add a decorator such as `@invariant`, or remove the entry.",
+        "Add a decorator such as `@invariant`, or remove the entry. An entry of `uses` must be an invariant or lemma "
+        "of the model.",
         """\
 def small(m):
     return m.n < 2
@@ -129,7 +130,7 @@ class Election(Model):
     Entry(
         "Q011",
         "invalid decorator arguments",
-        "`@action` and `@init` take types by keyword: `@action(i=Server)`. `@invariant` takes no parentheses.",
+        "`@action` and `@init` take types by keyword: `@action(i=Server)`. `@invariant` takes only `uses=[...]`.",
         """\
 class Counter(Model):
     Server = Node(2)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import functools
 import re
 import types
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, overload
 
 from quorate.data.errors import DeclarationError
 from quorate.data.trace import TEMPORAL_KINDS
@@ -39,6 +39,8 @@ class Property:
     """True if created by a decorator. Inside a formula, its name then means the bare predicate."""
     goal: Predicate | None = field(default=None, compare=False, repr=False)
     """The formula's last atom. Passing a goal instead of a formula creates `predicate ~> goal`."""
+    uses: tuple[Property | str, ...] | None = field(default=None, compare=False, repr=False, kw_only=True)
+    """The invariants that the prover assumes first when it proves this one, or None to let the prover choose."""
 
     def __post_init__(self) -> None:
         # Release b837b05 took the goal as the third positional argument.
@@ -65,6 +67,11 @@ class Property:
         is_shared = sum(self.predicate in prop.conditions for prop in siblings) > 1
         if (self.formula is not None or self.each or is_shared) and not self.given:
             object.__setattr__(self, "given", name)
+
+    @property
+    def used_names(self) -> tuple[str, ...]:
+        """The names of the invariants in `uses`."""
+        return tuple(entry if isinstance(entry, str) else entry.name for entry in self.uses or ())
 
     @property
     def is_temporal(self) -> bool:
@@ -150,9 +157,35 @@ def leads_to_operands(formula: Formula) -> tuple[Predicate, Predicate]:
     return tuple(side.parts[0] if side.operator == "is" else side for side in (premise, goal.parts[0]))
 
 
-def invariant(predicate: Callable[[Any], bool]) -> Property:
-    """Declare an invariant: the decorated method must return True in every reachable state."""
-    return Property("invariant", predicate)
+@overload
+def invariant(predicate: Callable[[Any], bool], *, uses: Sequence[Property | str] | None = None) -> Property: ...
+@overload
+def invariant(*, uses: Sequence[Property | str]) -> Callable[[Callable[[Any], bool]], Property]: ...
+def invariant(
+    predicate: Callable[[Any], bool] | None = None, *, uses: Sequence[Property | str] | None = None
+) -> Property | Callable[[Callable[[Any], bool]], Property]:
+    """Declare an invariant: the decorated method must return True in every reachable state.
+
+    `uses` lists the invariants and lemmas, or their names, that its induction step needs. The prover first assumes only
+    those and the invariant itself.
+    """
+    if predicate is None and uses is None:
+        raise DeclarationError("Q011", "@invariant takes no parentheses without `uses`", "write @invariant")
+    used = None if uses is None else _validate_uses(uses)
+    if predicate is None:
+        return lambda function: Property("invariant", function, uses=used)
+    return Property("invariant", predicate, uses=used)
+
+
+def _validate_uses(uses: object) -> tuple[Property | str, ...]:
+    """Return `uses` as a tuple. Raise DeclarationError unless it lists only properties and names."""
+    if not isinstance(uses, list | tuple):
+        raise DeclarationError("Q011", "`uses` must be a list", 'write @invariant(uses=[one_lemma, "another_lemma"])')
+    for entry in uses:
+        if not isinstance(entry, Property | str):
+            message = f"`uses` lists {getattr(entry, '__name__', repr(entry))}, which is not an invariant"
+            raise DeclarationError("Q011", message, "list functions that are decorated with @invariant, or their names")
+    return tuple(uses)
 
 
 def step_invariant(predicate: Callable[[Any, Any], bool]) -> Property:

@@ -67,7 +67,7 @@ class ParameterizedProver(Prover):
         failed_goals, waiting = set[int](), list(queries)
         while waiting:
             batch, waiting = waiting[: self._workers], waiting[self._workers :]
-            for query, answer in pool.answers(batch, self.stopped):
+            for query, answer in self._answer_with_uses(pool, batch):
                 if query.kind == "step" and answer.status != "yes":
                     failed_goals.add(query.goal)
                 yield query, answer

@@ -280,7 +280,7 @@ class ParameterizedSolver:
         related = {number: claim for number, claim in assumed.items() if self.theory.symbols_of(claim).names <= names}
         used_before = self.rlimit_used
         for ematching in (True,) if quick else query.strategies:
-            for subset in (related, assumed) if len(related) < len(assumed) else (assumed,):
+            for subset in (related, assumed) if len(related) < len(assumed) and not query.is_exact else (assumed,):
                 axioms = self.theory.relevant_axioms([*claims, *subset.values()], include_costly=not ematching)
                 goals, premises = list(map(to_z3_bool, claims)), {n: to_z3_bool(f) for n, f in subset.items()}
                 if ematching:
