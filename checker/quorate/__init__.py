@@ -30,6 +30,7 @@ from quorate.language.declarations import Option as Option
 from quorate.language.declarations import Party as Party
 from quorate.language.declarations import Record as Record
 from quorate.language.declarations import Var as Var
+from quorate.language.history.declarations import History as History
 from quorate.language.milestones import milestone as milestone
 from quorate.language.model import Model as Model
 from quorate.language.networks import Network as Network

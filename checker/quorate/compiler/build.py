@@ -10,7 +10,7 @@ from typing import Any, Self, TypeVar
 from quorate.compiler import ir
 from quorate.compiler.compile import ModelCompiler
 from quorate.host.cache import default_cache_dir
-from quorate.language.model import Model, as_model_instance
+from quorate.language.model import Model, as_model_instance, with_history
 from quorate.language.properties.base import Property
 
 T = TypeVar("T")
@@ -75,6 +75,14 @@ class ModelBuild:
             other = self._by_parameters[_parameter_key(model)] = ModelBuild(model, self.cache_dir)
             other._by_parameters = self._by_parameters
         return other
+
+    def with_history(self) -> ModelBuild:
+        """Return the build that includes the model's history variables: this one, if it omits none."""
+        return self if self.model._keeps_history else self.cached(_build_with_history)
+
+
+def _build_with_history(build: ModelBuild) -> ModelBuild:
+    return ModelBuild(with_history(build.model), build.cache_dir)
 
 
 def _parameter_key(model: Model) -> tuple[tuple[str, Any], ...]:

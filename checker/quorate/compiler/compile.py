@@ -18,7 +18,7 @@ from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.language.actions import Action
 from quorate.language.generated_steps import type_label
-from quorate.language.model import Model
+from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
 from quorate.language.property_templates import TemplateProperty
 from quorate.language.refinement import Refinement
@@ -98,6 +98,10 @@ class ModelCompiler:
     def _declarations(self) -> _CompiledPart:
         """The errors in declarations and `@init` methods, as a `_CompiledPart` with no IR."""
         errors = (*declaration_errors(self.model), *_init_errors(self._shared))
+        if not self.model._keeps_history:
+            # Omitting the history updates is sound only if they compile.
+            full = ModelCompiler(with_history(self.model))
+            errors += (*full._compiled_actions.errors, *full._declarations.errors)
         return _CompiledPart((), tuple(dict.fromkeys(errors)), 0)
 
 
@@ -137,6 +141,8 @@ def _lower_actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[i
 def _lower_condition(shared: SharedScope, declared: Property, predicate: Callable[..., bool]) -> ir.PropertyIR:
     """Lower one predicate of a property. On errors, record them in `shared` and return None."""
     lowerer = BodyLowerer(shared, pure=True)
+    model = shared.model
+    lowerer.sees_history = model._has_history and declared not in (*model.model_properties(), *model.constraints())
     name = declared.name if declared.goal is None else predicate.__name__
     before = dict(shared.diagnostics)
     lowered: ir.PropertyIR = lowerer.lower_to_fixpoint(predicate, partial(lowerer.lower_property, name, declared.kind))

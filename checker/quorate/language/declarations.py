@@ -88,6 +88,9 @@ class Declaration(metaclass=UsageHintMeta):
     diagrams; `Record` and `Timer` take no `hidden=`, so wrap them in `Var`.
     """
 
+    _is_history = False
+    """True for a variable that is declared with `History`."""
+
     def __init__(self, *, init: Any = UNSET, durable: bool = False, hidden: bool = False) -> None:
         self.init, self.durable, self.hidden = init, durable, hidden
         self.name: str | None = None
@@ -100,6 +103,8 @@ class Declaration(metaclass=UsageHintMeta):
     def __set_name__(self, owner: type, name: str) -> None:
         if self.name is None:
             self.name = name
+        if self._is_history:
+            setattr(owner, "_has_history", True)  # noqa: B010 - the owner may be a mixin
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
         return self if instance is None else instance._read(self)

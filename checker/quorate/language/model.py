@@ -81,6 +81,11 @@ class Model:
     _has_database: ClassVar[bool] = False
     # True if the class or a base declares a process.
     _has_processes: ClassVar[bool] = False
+    # True if the class or a base declares a history variable.
+    _has_history: ClassVar[bool] = False
+    # False if instances omit history variables and skip their updates (see `history/`).
+    _keeps_history: ClassVar[bool] = True
+    _class_with_history: ClassVar[type[Model]]
     # Tests whether an action type-checks. Injected by `quorate/__init__.py`, since the compiler imports this module.
     _compiles: ClassVar[Callable[[Any, Action], bool]]
     expected: ClassVar[ExpectedViolation | None] = None
@@ -102,6 +107,12 @@ class Model:
             from quorate.language.processes.build import build_processes
 
             build_processes(cls)
+        if any(vars(base).get("_has_history") for base in cls.__mro__):
+            from quorate.language.history.erasure import wrap_history_updates
+
+            cls._has_history = True
+            cls._keeps_history = any(vars(base).get("_keeps_history") for base in cls._declaring_classes())
+            wrap_history_updates(cls)
         add_tick_action(cls)
         check_template_variables(cls)
         for name, counter in versions.declare_version_counters(cls._declarations(versions.Version)):
@@ -159,7 +170,10 @@ class Model:
         """Resolve the declared types, variables and actions for this instance's parameter values."""
         put = object.__setattr__
         put(self, "_resolver", resolver)
-        put(self, "_declared", self._declarations(Declaration))
+        declared = self._declarations(Declaration).items()
+        put(
+            self, "_declared", {name: entry for name, entry in declared if self._keeps_history or not entry._is_history}
+        )
         # Legacy alias of `_declared`, unless the model uses that name itself.
         if not hasattr(type(self), "declarations"):
             put(self, "declarations", self._declared)
@@ -377,6 +391,8 @@ class Model:
         """Return a variable's value or a named type's resolved type. Called by `Declaration.__get__`."""
         name = declared.name or ""
         if name not in self.variables:
+            if declared._is_history:
+                raise AttributeError(f"{name} is a history variable, which only lemmas can read")
             kind = self.types[name]
             if isinstance(kind, VersionType) and self._working is not None and not self._frozen:
                 return versions.VersionAllocator(kind, self._working, self._before, self._arguments)
@@ -621,6 +637,19 @@ def derive_model(model: type[Model], overrides: Mapping[str, Any]) -> type[Model
     """Create a subclass with the same name, module and docstring as `model` and the given attributes."""
     identity = {"__module__": model.__module__, "__qualname__": model.__qualname__, "__doc__": model.__doc__}
     return type(model.__name__, (model,), {**identity, **overrides})
+
+
+def with_history(model: Model) -> Model:
+    """Return the model with its history variables and their updates, or `model` itself if it omits none.
+
+    A model omits its history by default, so an analysis sees history only if it calls this function.
+    """
+    cls = type(model)
+    if cls._keeps_history:
+        return model
+    if "_class_with_history" not in vars(cls):
+        cls._class_with_history = derive_model(cls, {"_keeps_history": True})
+    return cls._class_with_history(**model.parameters_in_use)
 
 
 def user_classes(model: type[Model]) -> tuple[type, ...]:

@@ -70,7 +70,7 @@ def find_lemmas(
     Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown property, and
     NothingCheckedError if there is no invariant.
     """
-    started, build = time.perf_counter(), as_build(model, cache_dir)
+    started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
     goals = [prop for prop in select_properties(build.model, properties, temporal=False) if prop.kind == "invariant"]
     if not goals:
         raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to infer lemmas for")

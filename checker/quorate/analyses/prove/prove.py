@@ -106,7 +106,7 @@ def prove(
     Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown name, and InternalError
     if z3 and native Python disagree.
     """
-    started, build = time.perf_counter(), as_build(model, cache_dir)
+    started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
     model = build.model
     goals = [prop for prop in select_properties(model, properties, temporal=False) if prop.kind != "reachable"]
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from quorate.compiler.diagnostics.database import DATABASE_ERRORS
 from quorate.compiler.diagnostics.declarations import DECLARATION_ERRORS
 from quorate.compiler.diagnostics.entry import Entry
+from quorate.compiler.diagnostics.history import HISTORY_ERRORS
 from quorate.compiler.diagnostics.methods import METHOD_ERRORS
 from quorate.compiler.diagnostics.names import CONSTRUCT_ERRORS, NAME_ERRORS
 from quorate.compiler.diagnostics.processes import PROCESS_ERRORS
@@ -25,6 +26,7 @@ _UNSORTED = (
     *TYPE_ERRORS,
     *LOOP_ERRORS,
     *WRITE_ERRORS,
+    *HISTORY_ERRORS,
     *PROOF_ERRORS,
     *WARNINGS,
 )

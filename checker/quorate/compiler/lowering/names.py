@@ -19,6 +19,7 @@ from quorate.compiler.lowering.unions import UnionLowerer
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declaration_hints import DSL
+from quorate.language.declarations import Declaration
 from quorate.language.params import Expression, evaluate_constant
 from quorate.language.properties.base import Property
 from quorate.language.types import (
@@ -202,6 +203,8 @@ class NameLowerer(UnionLowerer):
 
     def lower_model_attribute(self, owner: ModelRef, state: int, node: ast.Attribute) -> Lowered:
         name, model = node.attr, self.model
+        if model._has_history:
+            self.check_history_access(node)
         if name in model.variables:
             kind = model.variables[name]
             # A network lowers to its contents. Callers recover the network type from the variable index.
@@ -225,6 +228,20 @@ class NameLowerer(UnionLowerer):
         if isinstance(declared, property) and declared.fget is not None:
             return self.lower_helper_call(Method(declared.fget, owner), ast.copy_location(ast.Call(node, [], []), node))
         return self.bind_class_attribute(declared, owner)
+
+    def check_history_access(self, node: ast.Attribute) -> None:
+        """Reject a history variable outside lemmas and history updates."""
+        declared = type(self.model).lookup(node.attr)
+        if not isinstance(declared, Declaration) or not declared._is_history:
+            return
+        if self.sees_history and node.attr in self.model.variables:
+            return
+        message = f"{node.attr} is a history variable, but {self.call_stack[0].__name__} depends on it here"
+        hint = (
+            "only lemmas and history updates may use history: update it in separate statements of the model's methods, "
+            "and define a lemma outside the class and list it in `lemmas`"
+        )
+        raise self.error("Q507", message, node, hint)
 
     @staticmethod
     def bind_class_attribute(declared: Any, owner: ModelRef) -> Lowered:

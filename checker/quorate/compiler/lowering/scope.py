@@ -84,6 +84,8 @@ class Lowerer:
         self.shared = shared
         self.model = shared.model
         self.pure = pure
+        # True in a lemma and in a history update.
+        self.sees_history = False
         # Types of the named locals from earlier passes, indexed by allocation order.
         self.inferred_types: dict[int, Type] = {}
         self.passes = 0

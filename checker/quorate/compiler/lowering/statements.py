@@ -11,6 +11,7 @@ from typing import Any, cast
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.ir_walk import walk_ir, write_set
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, non_optional
 from quorate.compiler.lowering.functions import Body
@@ -20,6 +21,7 @@ from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
 from quorate.language.display_hints import record_sql, record_title, title
 from quorate.language.generated_steps import UNCAUGHT
+from quorate.language.history.erasure import is_history_block
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import is_generated
@@ -93,6 +95,8 @@ class StatementLowerer(WriteLowerer):
                 return list(self.lower_block(self.split_assign(target, value))) or self.lower_assign(target, value)
             case ast.AugAssign():
                 return self.lower_augmented_assign(node)
+            case ast.If() if self.model._has_history and is_history_block(node):
+                return self.lower_history_block(node)
             case ast.If():
                 return self.lower_if(node)
             case ast.Match() if (branches := desugar.match_to_if(node, self.scope.function.read_names)) is not None:
@@ -296,6 +300,26 @@ class StatementLowerer(WriteLowerer):
         ]
 
     # -- control flow
+
+    def lower_history_block(self, node: ast.If) -> list[ir.Statement]:
+        """Lower the statements that a model without history skips, and verify that they have no ordinary effect."""
+        if not self.model._keeps_history:
+            return []
+        lowered: list[ir.Statement] = []
+        saw_history, self.sees_history = self.sees_history, True
+        try:
+            for statement in node.body:
+                body = self.lower_block([statement])
+                written = (self.shared.variables[index] for index in sorted(write_set(body)))
+                effects = [f"change {name}" for name in written if not self.model._declared[name]._is_history]
+                effects += [f"use `{part.kind}`" for part in walk_ir(body) if isinstance(part, ir.Guard)]
+                if effects:
+                    hint = "call a helper with ordinary effects in a statement of its own, outside the history update"
+                    self.record_error(self.error("Q508", f"a history update cannot {effects[0]}", statement, hint))
+                lowered += body
+        finally:
+            self.sees_history = saw_history
+        return lowered
 
     def lower_if(self, node: ast.If) -> list[ir.Statement]:
         condition = self.lower_condition(node.test)

@@ -47,5 +47,13 @@ def compile_function(tree: ast.FunctionDef, original: FunctionType, names: Mappi
     return function
 
 
+def replace_body(function: FunctionType, tree: ast.FunctionDef) -> None:
+    """Make `function` run `tree`, which must use the same closure variables. References to the function stay valid."""
+    code = compile_function(tree, function, {}).__code__
+    assert code.co_freevars == function.__code__.co_freevars
+    function.__code__ = code.replace(co_qualname=function.__code__.co_qualname)
+    vars(function)[_TREE_ATTRIBUTE] = tree
+
+
 def _nested_code(outer: CodeType, name: str) -> CodeType:
     return next(const for const in outer.co_consts if isinstance(const, CodeType) and const.co_name == name)

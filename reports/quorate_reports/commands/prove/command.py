@@ -15,6 +15,7 @@ from quorate.data.results import CheckResult, FoundLemma, ProofResult, SkippedPr
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_invariant, split_spec
+from quorate.language.model import with_history
 from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     ENGINE,
@@ -160,6 +161,8 @@ class ProveCommand:
                 hint="use -p NAME=any to prove all values at once",
             )
         instance = model(**points.points[0])
+        if self.mode != "--engine bmc":
+            instance = with_history(instance)
         if self.unbounded and self.mode != "--engine induction":
             raise UsageError(f"{self.mode} does not take -p {self.unbounded[0]}=any", hint="give the parameter a value")
         free = self._free_parameters(instance)

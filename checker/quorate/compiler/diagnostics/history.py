@@ -1,0 +1,57 @@
+"""Catalog entries for history variables."""
+
+from __future__ import annotations
+
+from quorate.compiler.diagnostics.entry import Entry
+
+HISTORY_ERRORS = (
+    Entry(
+        "Q025",
+        "invalid `History`",
+        "Wrap the declaration of a variable, which has an `init=`. It cannot hold a `Network`, `Timer` or `Version`.",
+        """\
+class Counter(Model):
+    n = Int(0, 2, init=0)
+    peak = History(Int(0, 2))
+    #      ^^^^^^^^^^^^^^^^^^
+""",
+    ),
+    Entry(
+        "Q507",
+        "dependence on a history variable",
+        "Only lemmas and updates of history variables may read history. It must not affect an ordinary variable, a "
+        "guard, an `assert`, a message, the arguments of an action, a constraint or a property.",
+        """\
+class Counter(Model):
+    n = Int(0, 2, init=0)
+    peak = History(Int(0, 2, init=0))
+
+    @action
+    def restore(self):
+        self.n = self.peak
+        #        ^^^^^^^^^
+""",
+    ),
+    Entry(
+        "Q508",
+        "ordinary effect in a history update",
+        "A search skips history updates, so the helpers that they use cannot change an ordinary variable or contain "
+        "`require`, `within` or `assert`.",
+        """\
+class Counter(Model):
+    n = Int(0, 2, init=0)
+    peak = History(Int(0, 2, init=0))
+
+    @property
+    def positive(self):
+        assert self.n > 0
+        return self.n
+
+    @action
+    def reset(self):
+        self.peak = self.positive
+       #^^^^^^^^^^^^^^^^^^^^^^^^^
+        self.n = 0
+""",
+    ),
+)

@@ -1,0 +1,1 @@
+"""History variables: auxiliary state that only lemmas read. Start with `declarations.py`, then `erasure.py`."""

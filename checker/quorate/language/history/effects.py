@@ -1,0 +1,114 @@
+"""A syntactic estimate of what a statement of a model's method does, including the helpers that it calls.
+
+The estimate need not be exact, because the compiler verifies the erasure that is based on it.
+"""
+
+from __future__ import annotations
+
+import ast
+import enum
+from types import FunctionType
+from typing import Any
+
+from quorate.language.actions import ActionDeclaration, require, within
+from quorate.language.declarations import Declaration
+from quorate.language.display_hints import record_sql, record_title, title
+from quorate.language.properties.base import Property
+from quorate.language.source.parse_cache import find_function_def
+from quorate.language.transform.generated_functions import generated_tree
+
+STEP_FUNCTIONS = (require, within, title, record_title, record_sql)
+
+
+class Effect(enum.Flag):
+    """The effects of code: it updates history, or it affects the ordinary step with a write, a guard or an assert."""
+
+    NONE = 0
+    HISTORY = enum.auto()
+    ORDINARY = enum.auto()
+
+
+def method_function(member: Any) -> FunctionType | None:
+    """Return the function behind a class attribute, or None if there is none."""
+    match member:
+        case ActionDeclaration():
+            member = member.body
+        case Property():
+            member = member.predicate
+        case staticmethod():
+            member = member.__func__
+    return member if isinstance(member, FunctionType) else None
+
+
+def function_tree(function: FunctionType) -> ast.FunctionDef | None:
+    """Return a function's syntax tree, or None if its source is unavailable."""
+    return generated_tree(function) or find_function_def(function)
+
+
+class EffectAnalysis:
+    """The effects of the functions of one model class, each computed once."""
+
+    def __init__(self, model: Any) -> None:
+        self.classes: list[type] = model._declaring_classes()
+        self.variables: dict[str, Declaration] = {
+            name: declared for name, declared in model._declarations(Declaration).items() if declared.is_variable
+        }
+        self._effects: dict[FunctionType, Effect] = {}
+
+    def of_function(self, function: FunctionType) -> Effect:
+        if function not in self._effects:
+            # The placeholder ends recursion. An override that calls `super()` reaches itself by name.
+            self._effects[function] = Effect.NONE
+            tree = function_tree(function)
+            for statement in [] if tree is None else tree.body:
+                self._effects[function] |= self.of_node(statement, function)
+        return self._effects[function]
+
+    def of_node(self, root: ast.AST, function: FunctionType) -> Effect:
+        """Return the effects of a statement or expression in `function`."""
+        effect = Effect.NONE
+        for node in ast.walk(root):
+            match node:
+                case ast.Assert():
+                    effect |= Effect.ORDINARY
+                case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+                    effect |= self._of_write(node) or Effect.ORDINARY
+                case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
+                    effect |= self._of_write(owner)
+            if isinstance(node, ast.Call):
+                for callee in self._callees(node.func, function):
+                    effect |= Effect.ORDINARY if callee in STEP_FUNCTIONS else self.of_function(callee)
+        return effect
+
+    def _of_write(self, target: ast.expr) -> Effect:
+        """Return the effect of modifying `target`, which is none unless it is a part of a state variable."""
+        match target:
+            case ast.Attribute(ast.Name(), name) if name in self.variables:
+                return Effect.HISTORY if self.variables[name]._is_history else Effect.ORDINARY
+            case ast.Attribute(inner) | ast.Subscript(inner):
+                return self._of_write(inner)
+        return Effect.NONE
+
+    def _callees(self, callee: ast.expr, caller: FunctionType) -> list[FunctionType]:
+        """Return the functions that a call may run: a global, or any definition of a method with that name."""
+        match callee:
+            case ast.Name(name):
+                members = [_global_value(caller, name)]
+            case ast.Attribute(ast.Name(owner), name) if (value := _global_value(caller, owner)) is not None:
+                members = [getattr(value, name, None)]
+            case ast.Attribute(ast.Name() | ast.Call(ast.Name("super")), name):
+                members = [vars(base).get(name) for base in self.classes]
+            case _:
+                members = []
+        return [function for member in members if (function := method_function(member)) is not None]
+
+
+def _global_value(function: FunctionType, name: str) -> Any:
+    """Return the value of a global or closure variable of `function`, or None if it has none yet."""
+    code = function.__code__
+    if name in code.co_freevars:
+        try:
+            return (function.__closure__ or ())[code.co_freevars.index(name)].cell_contents
+        except ValueError:
+            return None
+    return None if name in (*code.co_varnames, *code.co_cellvars) else function.__globals__.get(name)
