@@ -118,7 +118,18 @@ class BreadthFirstSearch:
         self.last_report = self.start_time
         self.start_cpu_time = time.process_time()
         self.compile_seconds = 0.0
+        self.reserved_bytes = 0
+        """The memory that an earlier search still holds, which counts toward the limit."""
         self._reset(None)
+
+    def without_symmetry(self) -> BreadthFirstSearch:
+        """Return a new search that stores every state, within the time and memory that this search has left. It does
+        not check state properties or deadlock again."""
+        search = BreadthFirstSearch(self.kernel, self.initial, self.dropped, self.limits, threads=self.threads)
+        search.interrupted, search.on_progress = self.interrupted, self.on_progress
+        search.start_time, search.reserved_bytes = self.start_time, self.memory_bytes
+        search.open_properties = []
+        return search
 
     def _reset(self, canonicalizer: Canonicalizer | None) -> None:
         """Start over with an empty visited set. With a `canonicalizer` it stores one representative per orbit."""
@@ -313,7 +324,7 @@ class BreadthFirstSearch:
             if self.limits.max_states is not None and self.store.count >= self.limits.max_states:
                 raise StopAtLimit(LimitReached("states", self.limits.max_states))
             limit = self.limits.max_memory
-            if limit is not None and self.store.bytes_after_grow() > limit:
+            if limit is not None and self.reserved_bytes + self.store.bytes_after_grow() > limit:
                 raise StopAtLimit(LimitReached("memory", limit))
             self.store.grow(self.threads)
 
@@ -403,7 +414,7 @@ class BreadthFirstSearch:
 
     @property
     def memory_bytes(self) -> int:
-        return self.store.memory_bytes + self.expander.memory_bytes
+        return self.reserved_bytes + self.store.memory_bytes + self.expander.memory_bytes
 
     def progress(self, seconds: float) -> Progress:
         frontier = self.store.count - self.stats.expanded

@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING, Self
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
-from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory
-from quorate.data.reasons.symmetry import AuditNeedsAllStates, HasTemporalProperties, NoSymmetryReason, SymmetryDisabled
+from quorate.data.reasons.symmetry import AuditNeedsAllStates, NoSymmetryReason, SymmetryDisabled
 from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
@@ -21,7 +20,7 @@ from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.explosion_diagnosis import describe_busiest_action, describe_widest_variable
 from quorate.search.initial_states import enumerate_initial_states
-from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.results import ExploredSpace
 from quorate.search.symmetry.reduction import SymmetryFinder
 from quorate.search.verdicts import CheckResultBuilder
@@ -82,12 +81,10 @@ class Exploration:
         self.search.interrupted = options.interrupted
 
     def new_symmetry_finder(self) -> SymmetryFinder:
-        """Create the symmetry detector for a search, disabled if options or properties rule out symmetry reduction."""
+        """Create the symmetry detector for a search, disabled if the options rule out symmetry reduction."""
         why_not: NoSymmetryReason | None = None
         if not self.options.symmetry:
             why_not = SymmetryDisabled()
-        elif temporal := tuple(prop.name for prop in self.selected if prop.is_temporal):
-            why_not = HasTemporalProperties(temporal)
         elif self.options.audit:
             why_not = AuditNeedsAllStates()
         return SymmetryFinder(self.kernel.system, self.cache_dir, why_not)
@@ -126,19 +123,6 @@ class Exploration:
             self.model, self.kernel, search, self.compiled, stopped, self.initial.cuts, self.cache_dir
         )
         return builder.build(seconds, deadlock=self.options.deadlock)
-
-
-def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:
-    """Call `run`, and turn a limit, an interrupt or a MemoryError into a verdict. Return None if it completes."""
-    try:
-        run()
-    except StopAtLimit as stop:
-        return Inconclusive(stop.why)
-    except KeyboardInterrupt:
-        return Inconclusive(Interrupted())
-    except MemoryError as error:
-        return Inconclusive(OutOfMemory(str(error)))
-    return None
 
 
 class ProgressAnnotator:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate.data.errors import UsageError
-from quorate.data.reasons.inconclusive import LimitReached, StateCountOverflow
+from quorate.data.reasons.inconclusive import Interrupted, LimitReached, OutOfMemory, StateCountOverflow
+from quorate.data.verdict import Inconclusive
 from quorate.host.memory import available_memory
 
 MAX_REPRESENTED_STATES = 10**16
@@ -53,3 +55,16 @@ class StopAtLimit(Exception):  # noqa: N818 - an outcome of the search, not an e
     def __init__(self, why: LimitReached | StateCountOverflow) -> None:
         super().__init__(why)
         self.why = why
+
+
+def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:
+    """Call `run`, and turn a limit, an interrupt or a MemoryError into a verdict. Return None if it completes."""
+    try:
+        run()
+    except StopAtLimit as stop:
+        return Inconclusive(stop.why)
+    except KeyboardInterrupt:
+        return Inconclusive(Interrupted())
+    except MemoryError as error:
+        return Inconclusive(OutOfMemory(str(error)))
+    return None

@@ -18,12 +18,9 @@ from quorate.data.errors import Diagnostic, Span
 from quorate.data.reasons.coverage_warnings import ConstantVariable, CoverageWarning, EmptyQuantifier, UncoveredAction
 from quorate.data.reasons.inconclusive import (
     EvaluationFailed,
-    Interrupted,
     NumberTooLarge,
-    OutOfMemory,
     StoppedAtViolation,
 )
-from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
 from quorate.data.reasons.vacuous import (
     NeverReached,
     NoEnabledStep,
@@ -47,7 +44,6 @@ from quorate.data.results import (
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
     Cut,
-    FairAction,
     Holds,
     HoldsWithinBounds,
     Inconclusive,
@@ -64,9 +60,9 @@ from quorate.language.properties.base import Property
 from quorate.language.types.networks import NETWORK_FULL
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.explosion_diagnosis import unchanged_variables, variable_growth
-from quorate.search.limits import StopAtLimit
 from quorate.search.replay import TraceReplayer
 from quorate.search.results import ExploredSpace
+from quorate.search.temporal import TemporalChecker, can_check_temporal
 
 
 class CheckResultBuilder:
@@ -296,39 +292,13 @@ class CheckResultBuilder:
         return (*(by_name[prop.name] for prop in self.selected), *implicit)
 
     def _check_temporal_properties(self) -> list[PropertyResult]:
-        verdicts: list[tuple[Verdict, tuple[FairAction, ...]]] = []
-        stopped = self.stopped
-        if self.temporal and (self.search.is_fully_expanded or self.search.is_at_limit) and self.search.levels:
-            # Imported lazily because loading NumPy takes longer than a small check.
-            from quorate.search.liveness.liveness import LivenessChecker
-
-            assert isinstance(self.search, BreadthFirstSearch), "liveness checking needs an in-memory search"
-            try:
-                liveness = LivenessChecker(
-                    self.model, self.search, self.temporal, self.cuts, self.stopped, self.cache_dir
-                )
-                self.graph_bytes = liveness.graph.memory_bytes
-                for index in range(len(self.temporal)):
-                    verdicts.append(liveness.check_property(index))
-            except StopAtLimit as stop:
-                stopped = Inconclusive(stop.why)
-            except KeyboardInterrupt:
-                stopped = Inconclusive(Interrupted())
-            except MemoryError:
-                stopped = Inconclusive(OutOfMemory(for_graph=True))
-        fallback = stopped or self._default_verdict()
-        verdicts += [(fallback, ())] * (len(self.temporal) - len(verdicts))
-        return [
-            PropertyResult(prop.name, prop.kind, verdict, prop.doc, self._cutoff_note(verdict), fairness=fairness)
-            for prop, (verdict, fairness) in zip(self.temporal, verdicts, strict=True)
-        ]
-
-    def _cutoff_note(self, verdict: Verdict) -> HoldsBeforeCutoff | None:
-        """Return a note if a temporal property holds unconditionally although the search was pruned or stopped."""
-        if not isinstance(verdict, Holds) or not (self.cuts or self.stopped):
-            return None
-        conditions = tuple(cut.condition for cut in self.cuts)
-        return HoldsBeforeCutoff(conditions, None if self.stopped is None else self.stopped.why)
+        if not (self.temporal and can_check_temporal(self.search)):
+            return [PropertyResult(prop.name, prop.kind, self._default_verdict(), prop.doc) for prop in self.temporal]
+        assert isinstance(self.search, BreadthFirstSearch), "liveness checking needs an in-memory search"
+        checker = TemporalChecker(self.model, self.temporal, self.cuts, self.cache_dir)
+        results = checker.check(self.search, self.stopped)
+        self.graph_bytes = checker.peak_bytes - self.search.memory_bytes
+        return results
 
     def _safety_result(self, index: int, prop: Property, failure: Verdict | None) -> PropertyResult:
         verdict = failure or self._default_verdict()

@@ -23,8 +23,8 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import SearchOptions, run_until_stopped
-from quorate.search.limits import Limits
+from quorate.search.exploration import SearchOptions
+from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.scenario_search import ScenarioRestriction
 
 CheckFunction: TypeAlias = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]

@@ -25,8 +25,8 @@ from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
 from quorate.search.batches import MIN_BATCH_CAPACITY
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration, run_until_stopped
-from quorate.search.limits import Limits
+from quorate.search.exploration import Exploration
+from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT, SMT_TIME_FRACTION
 from quorate.search.visited_set import estimate_memory

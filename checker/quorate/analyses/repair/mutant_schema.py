@@ -28,9 +28,8 @@ from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violate
 from quorate.language.declarations import Int
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import run_until_stopped
 from quorate.search.initial_states import enumerate_initial_states
-from quorate.search.limits import Limits, StopAtLimit, default_memory_limit
+from quorate.search.limits import Limits, StopAtLimit, default_memory_limit, run_until_stopped
 from quorate.search.liveness.liveness import LivenessChecker
 
 MAX_CANDIDATES = 1000

@@ -19,8 +19,7 @@ from quorate.analyses.repair.source_patches import UnpatchableError, locate_edit
 from quorate.data.errors import LoadError, ParameterError
 from quorate.language.params import increment_parameters
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import run_until_stopped
-from quorate.search.limits import Limits
+from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.liveness.graph import TransitionGraph
 
 MAX_COMPARED, MAX_SHOWN = 16, 5

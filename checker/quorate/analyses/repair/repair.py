@@ -41,8 +41,7 @@ from quorate.host.cache import default_cache_dir
 from quorate.language.model import Model, as_model_instance
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import run_until_stopped
-from quorate.search.limits import Limits
+from quorate.search.limits import Limits, run_until_stopped
 
 DEFAULT_REPAIR_SECONDS = 60.0
 INTERRUPTED_REASON = "the search was interrupted"

@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias, assert_never
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 
-# -- the options or properties rule it out
+# -- the options rule it out
 
 
 class SymmetryDisabled(Fieldless):
@@ -17,13 +17,6 @@ class SymmetryDisabled(Fieldless):
 
 class ScenarioMayNameNodes(Fieldless):
     """The search follows a user's scenario, which can break symmetry by naming specific nodes."""
-
-
-@dataclass(frozen=True)
-class HasTemporalProperties:
-    """The model has temporal properties, and a cycle in the symmetry-reduced graph need not be a real cycle."""
-
-    properties: tuple[str, ...]
 
 
 class AuditNeedsAllStates(Fieldless):
@@ -90,7 +83,6 @@ class AsymmetricModel:
 NoSymmetryReason: TypeAlias = (
     SymmetryDisabled
     | ScenarioMayNameNodes
-    | HasTemporalProperties
     | AuditNeedsAllStates
     | SearchIsSmall
     | NoSymmetricNodes
@@ -108,9 +100,6 @@ def describe_reason(reason: NoSymmetryReason) -> str:
             return "symmetry reduction was turned off"
         case ScenarioMayNameNodes():
             return "the scenario may name specific nodes"
-        case HasTemporalProperties(properties):
-            predicate = "is a temporal property" if len(properties) == 1 else "are temporal properties"
-            return f"{join_names(properties)} {predicate}"
         case AuditNeedsAllStates():
             return "the audit needs the unreduced state space"
         case SearchIsSmall(threshold):
