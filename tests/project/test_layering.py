@@ -223,13 +223,13 @@ def test_every_folder_is_assigned_a_layer(repository):
 
 
 def test_analysis_and_command_folders_have_matching_names(repository):
-    """Only `explore` and `new` have no analysis of their own."""
+    """Only `explore` and `new` have no analysis of their own, and only `reduce`, an option, has no command."""
     analyses, commands = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
     assert commands - analyses == {"explore", "new"}
-    assert analyses <= commands
+    assert analyses - commands == {"reduce"}
 
 
 def test_test_folders_mirror_source_folders(repository):

@@ -1,0 +1,1 @@
+"""Automatic reduction of searches (`check --reduce`). Read `reduce.py` first."""
