@@ -10,6 +10,7 @@ from typing import Any, Self, TypeVar
 from quorate.compiler import ir
 from quorate.compiler.compile import ModelCompiler
 from quorate.host.cache import default_cache_dir
+from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate.language.model import Model, as_model_instance, with_history
 from quorate.language.properties.base import Property
 
@@ -79,6 +80,11 @@ class ModelBuild:
     def with_history(self) -> ModelBuild:
         """Return the build that includes the model's history variables: this one, if it omits none."""
         return self if self.model._keeps_history else self.cached(_build_with_history)
+
+    def with_selected_lemmas(self, names: Sequence[str] | None) -> ModelBuild:
+        """Return the build in which the lemmas among `names` are properties: this one, if there are none."""
+        model = with_selected_lemmas(self.model, names)
+        return self if model is self.model else ModelBuild(model, self.cache_dir)
 
 
 def _build_with_history(build: ModelBuild) -> ModelBuild:

@@ -141,8 +141,9 @@ def _lower_actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[i
 def _lower_condition(shared: SharedScope, declared: Property, predicate: Callable[..., bool]) -> ir.PropertyIR:
     """Lower one predicate of a property. On errors, record them in `shared` and return None."""
     lowerer = BodyLowerer(shared, pure=True)
-    model = shared.model
-    lowerer.sees_history = model._has_history and declared not in (*model.model_properties(), *model.constraints())
+    if (model := shared.model)._has_history:
+        is_lemma = declared not in (*model.model_properties(), *model.constraints())
+        lowerer.sees_history = is_lemma or declared in model._selected_lemmas
     name = declared.name if declared.goal is None else predicate.__name__
     before = dict(shared.diagnostics)
     lowered: ir.PropertyIR = lowerer.lower_to_fixpoint(predicate, partial(lowerer.lower_property, name, declared.kind))

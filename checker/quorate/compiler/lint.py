@@ -19,7 +19,7 @@ from quorate.compiler.never_enabled import unsatisfiable_guards
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
 from quorate.language.loading.finder import find_models
-from quorate.language.model import Model, user_classes
+from quorate.language.model import Model, user_classes, with_history
 from quorate.language.params import Constant
 from quorate.language.reserved_names import is_dunder
 from quorate.language.source.locations import attributes_in_conditions
@@ -111,6 +111,11 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about variables that are never written or never read."""
     writes = write_set(tuple(action.body for action in system.actions))
     reads = read_set((system.actions, system.properties, system.temporal, system.constraints))
+    if not model._keeps_history:
+        # A history update also counts as a use. History variables shift the indices.
+        full = compile_model(with_history(model), ())
+        names = {full.variables[index][0] for index in read_set(full.actions)}
+        reads |= {index for index, name in enumerate(model.variables) if name in names}
     query_names = {name for function in _probability_functions(model) for name in referenced_names(function.__code__)}
     for index, (name, kind) in enumerate(model.variables.items()):
         # A variable that only @init sets is a constant within each execution.

@@ -33,7 +33,8 @@ from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, Re
 from quorate.execution.state_estimation import StepPattern, violated_constraint
 from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
-from quorate.language.model import Model
+from quorate.language.loading.property_selection import usable_lemmas
+from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.types import loss_actions
@@ -47,6 +48,7 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
 
     States are recomputed. If the model has gained or lost variables, only the shared variables are compared.
     """
+    model = model_for_trace(model, recorded)
     if recorded.source is None and recorded.kind == "run":
         recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state
@@ -65,6 +67,12 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
             outcome = Undecided(undecided.reason)
     divergence = None if isinstance(outcome, Undecided) else _first_divergence(recorded.steps, outcome.trace.steps)
     return Rerun(recorded, outcome, gained, lost, divergence)
+
+
+def model_for_trace(model: Model, trace: Trace) -> Model:
+    """Return the model with its history variables if the states of `trace` include any, and otherwise `model`."""
+    declared = map(type(model).lookup, trace.steps[0].state)
+    return with_history(model) if any(getattr(entry, "_is_history", False) for entry in declared) else model
 
 
 def _first_divergence(recorded: Sequence[StepData], replayed: Sequence[StepData]) -> Divergence | None:
@@ -97,7 +105,7 @@ class _Rerunner:
 
     def __init__(self, model: Model, recorded: Trace) -> None:
         self.model, self.recorded, self.model_name = model, recorded, type(model).__name__
-        declared = (*model.model_properties(), *model.model_lemmas())
+        declared = (*model.model_properties(), *usable_lemmas(model))
         self.properties = {prop.name: prop for prop in declared}
 
     def replay(self) -> RerunOutcome:

@@ -85,6 +85,8 @@ class Model:
     _has_history: ClassVar[bool] = False
     # False if instances omit history variables and skip their updates (see `history/`).
     _keeps_history: ClassVar[bool] = True
+    # The lemmas that a search checks as properties (see `with_selected_lemmas`).
+    _selected_lemmas: ClassVar[tuple[Property, ...]] = ()
     _class_with_history: ClassVar[type[Model]]
     # Tests whether an action type-checks. Injected by `quorate/__init__.py`, since the compiler imports this module.
     _compiles: ClassVar[Callable[[Any, Action], bool]]

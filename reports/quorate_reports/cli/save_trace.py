@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
+from quorate.execution.rerun import model_for_trace
 from quorate.host.files import replace_file
 from quorate.language.loading.finder import split_spec
 from quorate_reports.formats.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
@@ -78,7 +79,7 @@ def _render_trace_files(trace: Trace, model: type[Model] | None) -> Iterator[tup
     yield ".trace.json", trace_to_json(trace).encode(errors="backslashreplace")
     yield ".svg", sequence_to_svg(build_diagram(trace)).encode(errors="backslashreplace")
     if model is not None:
-        graph = failure_graph(model(**dict(trace.parameters)), trace)
+        graph = failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace)
         yield ".dot", trace_graph_to_dot(trace, graph).encode(errors="backslashreplace")
 
 

@@ -61,7 +61,8 @@ def check(
 
     A model class is checked with its default parameters. Pass an instance for others: `check(JobQueue(workers=3))`.
 
-    `properties` names the properties to check (default: all). `deadlock` also reports reachable states with no enabled
+    `properties` names the properties to check (default: all). It may also name lemmas; the states then include
+    the history variables if one of these lemmas reads any. `deadlock` also reports reachable states with no enabled
     step, and database transactions that wait for each other's locks.
     `keep_going` looks for a violation of every state property instead of stopping at the first; a violated step
     invariant or a runtime error in a step still ends the search.
@@ -94,7 +95,7 @@ def check(
     from quorate.search.exploration import SearchOptions
     from quorate.search.limits import Limits, default_memory_limit
 
-    build = as_build(model, cache_dir)
+    build = as_build(model, cache_dir).with_selected_lemmas(properties)
     reject_unbounded_ints(build.model)
     limits = Limits(max_states, max_depth, max_time, default_memory_limit() if max_memory is None else max_memory)
     with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop:

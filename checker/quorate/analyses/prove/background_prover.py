@@ -10,11 +10,17 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.proof_cache import PROVED_STATUSES, proof_cache_path, read_proofs, write_proofs
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
-from quorate.data.reasons.unproved import BackgroundProofTimedOut, NotEncodable, ReachableFailure, SolverDied
+from quorate.data.reasons.unproved import (
+    BackgroundProofTimedOut,
+    HistoryMayFail,
+    NotEncodable,
+    ReachableFailure,
+    SolverDied,
+)
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.processes import ChildProcess, is_readable, lower_priority, start_child
-from quorate.language.loading.property_selection import non_temporal_properties
+from quorate.language.loading.property_selection import non_temporal_properties, usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.results import ExploredSpace
@@ -137,14 +143,16 @@ def _prove_each(build: ModelBuild, goals: Sequence[Property], names: Sequence[st
     from quorate.analyses.prove.induction import Prover
     from quorate.analyses.prove.workers import InProcessPool
 
-    lemmas = [lemma for lemma in build.model.model_lemmas() if lemma not in goals]
+    lemmas = [lemma for lemma in usable_lemmas(build.model) if lemma not in goals]
     prover = Prover(build, [*goals, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, minimize_core=False)
     solver = prover.make_solver()
     assumptions = unchecked_assumptions(build.model, solver.encoding.system, solver.encoding.action_steps)
     indices = {prop.name: index for index, prop in enumerate(goals)}
     for name in names:
         prover.run(InProcessPool(solver), [indices[name]], 1)
-        yield name, assumptions.annotate(prover.proof_of(indices[name]))
+        proof = assumptions.annotate(prover.proof_of(indices[name]))
+        is_unsound = build.model._has_history and build.model._keeps_history and proof.possible_failures
+        yield name, Proof("unknown", why=HistoryMayFail()) if is_unsound else proof
 
 
 def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: ExploredSpace) -> CheckResult:

@@ -34,7 +34,7 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import is_readable, start_child, stop_child
-from quorate.language.loading.property_selection import select_properties
+from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
 from quorate.search.replay import find_step_fault
@@ -170,7 +170,7 @@ class _BmcUnroller:
         self.model, self.goals, self.seconds = model, goals, seconds
         self.deadline = None if seconds is None else time.perf_counter() + seconds
         invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
-        props = list(dict.fromkeys([*goals, *invariants, *model.model_lemmas()]))
+        props = list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)]))
         prover = Prover(
             ModelBuild(model), props, QUERY_SECONDS, self._should_stop_proving, lambda line: None, minimize_core=False
         )

@@ -18,6 +18,7 @@ from quorate.data.trace import StepData, Trace
 from quorate.data.verdict import Induction, Preservation, Proof
 from quorate.host.cache import write_cache_entry
 from quorate.host.digest import digest
+from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_key
 
@@ -68,7 +69,7 @@ def proof_cache_path(build: ModelBuild, properties: Sequence[Property]) -> Path 
     states = [json.dumps(start.state.to_data()) for start in starts if start.state is not None]
     try:
         # Compiling in this order keeps the site numbers the same on every run.
-        system, lemmas = build.system(properties), build.system(build.model.model_lemmas()).properties
+        system, lemmas = build.system(properties), build.system(usable_lemmas(build.model)).properties
     except LoadError:
         return None
     uses = {prop.name: prop.used_names for prop in (*properties, *build.model.model_lemmas()) if prop.uses is not None}

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 
 from quorate.analyses.prove.assumptions import ProofAssumptions, proof_bounds
 from quorate.analyses.prove.failure_search import find_step_failure
+from quorate.analyses.prove.history_failures import require_total_history
 from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained_initial_states
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
@@ -158,7 +159,7 @@ def prove(
     inferred = tuple(lemma for lemma in inferred if lemma.name in used)
     if use_cache:
         cache_proofs(best.build, proofs, inferred)
-    result = best.to_result(goals)
+    result = require_total_history(model, best.to_result(goals))
     if is_hopeless:
         hint = f"Give {join_names(unbounded)} a value to prove the properties for that instance."
         result = dataclasses.replace(result, refused=tuple(dataclasses.replace(d, hint=hint) for d in result.refused))
@@ -415,12 +416,14 @@ def _check_lemma_names(model: Model, names: Sequence[str], props: Sequence[Prope
 def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[], bool]) -> VacuityReason | None:
     """Return why a proof would be vacuous if no step leaves the initial states. Return None otherwise or on timeout."""
     idle = dict[str, None]()
+    # A step that changes only history is a stuttering step.
+    ordinary = [name for name in model.variables if not model._declared[name]._is_history]
     state = None
     for state in initial:
         if stopped():
             return None
         for step in model.transitions(state):
-            if step.state not in (None, state):
+            if step.state is not None and any(step.state[name] != state[name] for name in ordinary):
                 return None
             if step.state is not None:
                 idle[step.action] = None

@@ -71,7 +71,7 @@ def simulate(
     for violations after them. New walks start from each step that earlier walks have reached, so a failure can be many
     steps deep. The other arguments are as in `check`.
     """
-    build, started = as_build(model, cache_dir), time.perf_counter()
+    build, started = as_build(model, cache_dir).with_selected_lemmas(properties), time.perf_counter()
     model = build.model
     if walks is None and max_time is None:
         max_time = DEFAULT_SECONDS

@@ -121,6 +121,7 @@ class BodyLowerer(StatementLowerer):
 
     def state_collection_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
         """Return the domain of the distinct elements of a collection in the state."""
+        self.check_history_access(contents.name, None)
         arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
         value: ir.Expr = ir.Variable(self.model.variables[contents.name], self.shared.variables.index(contents.name))
         for key in contents.keys:

@@ -204,7 +204,7 @@ class NameLowerer(UnionLowerer):
     def lower_model_attribute(self, owner: ModelRef, state: int, node: ast.Attribute) -> Lowered:
         name, model = node.attr, self.model
         if model._has_history:
-            self.check_history_access(node)
+            self.check_history_access(name, node)
         if name in model.variables:
             kind = model.variables[name]
             # A network lowers to its contents. Callers recover the network type from the variable index.
@@ -229,14 +229,14 @@ class NameLowerer(UnionLowerer):
             return self.lower_helper_call(Method(declared.fget, owner), ast.copy_location(ast.Call(node, [], []), node))
         return self.bind_class_attribute(declared, owner)
 
-    def check_history_access(self, node: ast.Attribute) -> None:
+    def check_history_access(self, name: str, node: ast.AST | None) -> None:
         """Reject a history variable outside lemmas and history updates."""
-        declared = type(self.model).lookup(node.attr)
+        declared = type(self.model).lookup(name)
         if not isinstance(declared, Declaration) or not declared._is_history:
             return
-        if self.sees_history and node.attr in self.model.variables:
+        if self.sees_history and name in self.model.variables:
             return
-        message = f"{node.attr} is a history variable, but {self.call_stack[0].__name__} depends on it here"
+        message = f"{name} is a history variable, but {self.call_stack[0].__name__} depends on it here"
         hint = (
             "only lemmas and history updates may use history: update it in separate statements of the model's methods, "
             "and define a lemma outside the class and list it in `lemmas`"

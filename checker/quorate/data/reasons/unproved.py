@@ -67,6 +67,10 @@ class ReachableFailure(Fieldless):
     """A reachable runtime error. It prevents a proof, because induction covers only steps that raise no error."""
 
 
+class HistoryMayFail(Fieldless):
+    """A possible runtime error in a model with history variables, which would hide executions from the induction."""
+
+
 @dataclass(frozen=True)
 class NotInductive:
     """A property that `action` violates from a state that may be unreachable."""
@@ -103,6 +107,7 @@ UnprovedReason: TypeAlias = (
     | DependsOnUnproved
     | BaseCaseFails
     | ReachableFailure
+    | HistoryMayFail
     | NotInductive
     | ProvedForInstance
     | DepthBoundReached
@@ -137,6 +142,8 @@ def describe_reason(reason: UnprovedReason) -> str:
             return "the base case fails: the property is violated in or shortly after an initial state"
         case ReachableFailure():
             return "a step fails"
+        case HistoryMayFail():
+            return "inductive, but a proof with history variables must also show that no step fails"
         case NotInductive(action):
             return (
                 f"not inductive: {action} violates the property from a state that satisfies the invariants and lemmas"

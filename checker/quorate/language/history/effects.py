@@ -37,12 +37,35 @@ def method_function(member: Any) -> FunctionType | None:
             member = member.predicate
         case staticmethod():
             member = member.__func__
+        case property():
+            member = member.fget
     return member if isinstance(member, FunctionType) else None
 
 
 def function_tree(function: FunctionType) -> ast.FunctionDef | None:
     """Return a function's syntax tree, or None if its source is unavailable."""
     return generated_tree(function) or find_function_def(function)
+
+
+def history_variables(model: Any) -> set[str]:
+    """Return the names of the history variables of a model class."""
+    return {name for name, declared in model._declarations(Declaration).items() if declared._is_history}
+
+
+def reads_history(model: Any, prop: Property) -> bool:
+    """Return True if a property of a model class, or a function that it calls, mentions a history variable."""
+    if not model._has_history:
+        return False
+    analysis, history = EffectAnalysis(model), history_variables(model)
+    functions = [function for function in prop.functions if isinstance(function, FunctionType)]
+    for function in functions:  # the list grows
+        tree = function_tree(function)
+        for node in () if tree is None else ast.walk(tree):
+            if isinstance(node, ast.Attribute) and node.attr in history:
+                return True
+            if isinstance(node, ast.Attribute | ast.Name):
+                functions += [callee for callee in analysis.callees(node, function) if callee not in functions]
+    return False
 
 
 class EffectAnalysis:
@@ -76,7 +99,7 @@ class EffectAnalysis:
                 case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
                     effect |= self._of_write(owner)
             if isinstance(node, ast.Call):
-                for callee in self._callees(node.func, function):
+                for callee in self.callees(node.func, function):
                     effect |= Effect.ORDINARY if callee in STEP_FUNCTIONS else self.of_function(callee)
         return effect
 
@@ -89,7 +112,7 @@ class EffectAnalysis:
                 return self._of_write(inner)
         return Effect.NONE
 
-    def _callees(self, callee: ast.expr, caller: FunctionType) -> list[FunctionType]:
+    def callees(self, callee: ast.expr, caller: FunctionType) -> list[FunctionType]:
         """Return the functions that a call may run: a global, or any definition of a method with that name."""
         match callee:
             case ast.Name(name):

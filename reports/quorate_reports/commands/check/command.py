@@ -14,6 +14,7 @@ from quorate.data.reasons.advice import ExpectedViolationMissed, SuggestedComman
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
 from quorate.language.generated_steps import declared_variables
+from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import shell_command
@@ -62,7 +63,7 @@ class CheckCommand:
         if self.options.z3_time is None and (grid.swept or hides_z3):
             # Skip z3: it would dominate the time of many small checks, and a quiet report omits its results.
             self.runner.limits["z3_time"] = None
-        instances = [model(**point) for point in grid.points]
+        instances = [with_selected_lemmas(model(**point), self.options.only) for point in grid.points]
         code = self._run_in_format(
             lambda: self._run_sweep(grid, instances) if grid.swept else self._run_single(instances[0])
         )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never, get_args
 from quorate.analyses.show.results import StateGraph
 from quorate.analyses.show.state_graph import DEFAULT_MAX_STATES, state_graph
 from quorate.data.errors import UsageError
+from quorate.execution.rerun import model_for_trace
 from quorate.language.types import NetworkType
 from quorate.search.interpreted_search import TooManyStatesError
 from quorate_reports.cli.faults import load_with_faults
@@ -95,7 +96,7 @@ class GraphCommand:
             return model(**grid.points[0])
         if self.options.parameters:
             raise UsageError("-p cannot be used with --around, which uses the trace's parameters", hint="remove -p")
-        return model(**dict(trace.parameters))
+        return model_for_trace(model(**dict(trace.parameters)), trace)
 
     def _build_graph(self, instance: Model, trace: Trace | None) -> StateGraph:
         """Build the state graph. Raises UsageError, with suggestions, if it exceeds a size limit."""

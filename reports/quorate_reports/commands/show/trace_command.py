@@ -11,6 +11,7 @@ from typing import Any, Literal, TypeAlias, assert_never, get_args
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.trace import Trace
 from quorate.execution.explain_step import Attempt, why
+from quorate.execution.rerun import model_for_trace
 from quorate.execution.rerun_outcome import Still
 from quorate.execution.state_estimation import find_step_between
 from quorate.host import shell
@@ -158,7 +159,7 @@ def _export_state_graph(trace: Trace, spec: str | None, faults: FaultBudgets | N
     from quorate_reports.diagrams.state_graph.dot import trace_graph_to_dot
 
     with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model:
-        dot = trace_graph_to_dot(trace, failure_graph(model(**dict(trace.parameters)), trace))
+        dot = trace_graph_to_dot(trace, failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace))
     return dot.encode(errors="backslashreplace")
 
 
@@ -230,7 +231,7 @@ def _explain_step(options: ShowOptions, page: TextPage, errors: TextPage, trace:
     model_name, faults = resolve_trace_model(trace, spec, options.faults, hint=shell_command("show", example))
     fmt = resolve_format(options, ("text", "json"))
     with open_model(model_name, faults) as model:
-        attempts = attempt_step(model(**dict(trace.parameters)), trace, options.why, options.at)
+        attempts = attempt_step(model_for_trace(model(**dict(trace.parameters)), trace), trace, options.why, options.at)
     text = page if options.out is None else TextPage.in_memory(page.width)
     if fmt == "json":
         text.verbatim(json.dumps(attempts_to_data(attempts), indent=2, ensure_ascii=False))

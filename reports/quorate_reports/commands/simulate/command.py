@@ -14,6 +14,7 @@ from quorate.data.errors import Exit, UsageError
 from quorate.data.reasons.advice import SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Vacuous, Violated
+from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     ENGINE,
@@ -91,7 +92,7 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     points = parse_parameters(model, options.parameters)
     if points.swept:
         raise UsageError("simulate does not support a parameter sweep", hint="give each parameter one value")
-    instance = model(**points.points[0])
+    instance = with_selected_lemmas(model(**points.points[0]), options.only)
     progress = ProgressLine(sys.stderr, width=errors.width)
     try:
         result = quorate.simulate(
