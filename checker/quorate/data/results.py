@@ -382,9 +382,10 @@ class ProofResult(Renderable):
     `properties` are the goals, and `lemmas` the auxiliary invariants proved with them; each has its proof. Proofs
     marked `for_any` hold for all values of the `unbounded` parameters, of which `sizes` are the node counts. If the
     parameterized proof failed, `tried` names its parameters, `refused` lists the constructs that could not be encoded,
-    and `missing` the obligations that z3 did not prove. `is_smallest` means that the parameters are the smallest at
-    which a search finds a violation. `failing` is the type of the nodes that may crash or be partitioned. `found` lists
-    the inferred lemmas, and `why_no_lemmas` explains why inference failed.
+    and `gaps` the obligations that z3 did not prove, in order of failure. `instance_gaps` are those of the proof at
+    fixed parameter values. `is_smallest` means that the parameters are the smallest at which a search finds a
+    violation. `failing` is the type of the nodes that may crash or be partitioned. `found` lists the inferred lemmas,
+    and `why_no_lemmas` explains why inference failed.
 
     `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has examples of
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
@@ -411,6 +412,7 @@ class ProofResult(Renderable):
     possible_failures: tuple[PossibleFailure, ...] = ()
     skipped: tuple[SkippedProperty, ...] = ()
     step_labels: Mapping[str, str] = field(default_factory=dict)
+    instance_gaps: tuple[ProofGap, ...] = ()
 
     @property
     def missing(self) -> tuple[str, ...]:

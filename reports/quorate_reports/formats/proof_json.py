@@ -7,7 +7,13 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.reasons.parameterized import describe_failure
+from quorate.data.reasons.parameterized import (
+    ConsecutionUnproved,
+    LemmaUnproved,
+    ProofGap,
+    describe_failure,
+    describe_proof_gap,
+)
 from quorate.data.results import FoundLemma, ProofResult, PropertyResult, SkippedProperty
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
 from quorate.host.files import portable_path
@@ -27,6 +33,10 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
         "reason": verdict.reason if isinstance(verdict, Inconclusive | Vacuous) else None,
         "properties": [_property_to_data(item) for item in result.properties],
         "lemmas": [_property_to_data(item) for item in result.lemmas],
+        "unproved": [
+            *(_gap_to_data(gap, for_any=True) for gap in result.gaps),
+            *(_gap_to_data(gap, for_any=False) for gap in result.instance_gaps),
+        ],
         "found": [lemma_to_data(lemma) for lemma in result.found],
         "why_no_lemmas": None if result.why_no_lemmas is None else describe_failure(result.why_no_lemmas),
         **assumptions_to_data(result),
@@ -97,6 +107,16 @@ def _property_to_data(item: PropertyResult) -> dict[str, Any]:
         "verdict": verdict.name,
         "proof": proof_to_data(item.proof),
         "trace": trace_to_data(verdict.trace) if isinstance(verdict, Violated) else None,
+    }
+
+
+def _gap_to_data(gap: ProofGap, *, for_any: bool) -> dict[str, Any]:
+    return {
+        "property": gap.property,
+        "action": gap.action if isinstance(gap, ConsecutionUnproved | LemmaUnproved) else None,
+        "for_any": for_any,
+        "relies_on": list(gap.lemmas) if isinstance(gap, LemmaUnproved) else [],
+        "description": describe_proof_gap(gap),
     }
 
 

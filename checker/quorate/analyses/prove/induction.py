@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import itertools
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Protocol
 
 from quorate.analyses.prove.cti import diagnose_cti, replay_trace
@@ -13,7 +13,14 @@ from quorate.analyses.prove.queries import FiniteSolver, Query, QueryAnswer
 from quorate.analyses.prove.reachability import ReachableSet
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, ParameterError
-from quorate.data.reasons.unproved import BaseCaseFails, DependsOnUnproved, NotInductive, QuerySkipped
+from quorate.data.reasons.parameterized import ConsecutionUnproved, InitiationUnproved, LemmaUnproved, ProofGap
+from quorate.data.reasons.unproved import (
+    BaseCaseFails,
+    DependsOnUnproved,
+    NotInductive,
+    OtherStepNotInductive,
+    QuerySkipped,
+)
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Induction, Preservation, Proof, Proved, Verdict, Violated
@@ -57,6 +64,8 @@ class Prover:
         self.base_cases: dict[int, QueryAnswer] = {}
         self.step_cases: dict[tuple[int, int], QueryAnswer] = {}
         self.proved_k: dict[int, int] = {}
+        self.gaps: dict[int, ProofGap] = {}
+        """The obligation at which each property failed in the latest Houdini run, in order of failure."""
         self.seconds: dict[int, float] = dict.fromkeys(self.indices, 0.0)
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
@@ -92,8 +101,12 @@ class Prover:
         proved = self.proved_properties()
         alive, checked = set(self.indices), set(proved)
         pending: dict[int, Sequence[int]] = dict.fromkeys(goals - proved, self.actions)
+        self.gaps = {}
         while pending:
-            alive -= self._check_base_cases(pool, set(pending) - checked, k)
+            for goal in sorted(self._check_base_cases(pool, set(pending) - checked, k)):
+                why = self.base_cases[goal].why or BaseCaseFails()
+                self.gaps[goal] = InitiationUnproved(self.properties[goal].name, why)
+            alive -= set(self.gaps)
             checked |= set(pending)
             hypotheses = tuple(goal for goal in sorted(alive) if self.properties[goal].kind == "invariant")
             queries = [
@@ -102,10 +115,11 @@ class Prover:
                 if goal in alive - self.trivial
                 for action in actions
             ]
+            lost = {query: self._lost_lemmas(query) for query in queries}
             for query, answer in self._run_queries(pool, queries):
                 self.step_cases[query.goal, query.action] = answer
-            broken = {query.goal for query in queries if self.step_cases[query.goal, query.action].status != "yes"}
-            alive -= broken
+            self._record_failed_steps(lost)
+            alive -= set(self.gaps)
             supported = (alive & checked) - proved - self.trivial
             pending = {}
             for goal in supported:
@@ -115,6 +129,34 @@ class Prover:
                 for core in (self.step_cases[goal, a].core for a in self.actions):
                     pending |= dict.fromkeys(set(core) - checked, self.actions)
         self.proved_k |= {goal: 1 if goal in self.trivial else k for goal in (alive & checked) - proved}
+
+    def _lost_lemmas(self, query: Query) -> tuple[str, ...]:
+        """Return the failed lemmas that the step's previous proof relied on, or that its goal lists in `uses`."""
+        core = self._inductive_step_answer(query.goal, query.action).core
+        declared = self.properties[query.goal].used_names
+        return tuple(gap.property for index, gap in self.gaps.items() if index in core or gap.property in declared)
+
+    def _record_failed_steps(self, lost: Mapping[Query, tuple[str, ...]]) -> None:
+        """Record a gap for each goal with a failed step. `lost` has the queries of one round and their lost lemmas."""
+
+        def priority(query: Query) -> tuple[bool, bool, bool, int, int]:
+            answer = self.step_cases[query.goal, query.action]
+            is_skipped = isinstance(answer.why, OtherStepNotInductive)
+            return is_skipped, bool(lost[query]), answer.status != "no", query.goal, self._cti_size(answer)
+
+        for query in sorted(lost, key=priority):
+            answer = self.step_cases[query.goal, query.action]
+            if answer.status == "yes" or query.goal in self.gaps:
+                continue
+            name, action = self.properties[query.goal].name, self.action_names[query.action]
+            if lost[query]:
+                self.gaps[query.goal] = LemmaUnproved(name, action, lost[query])
+            else:
+                self.gaps[query.goal] = ConsecutionUnproved(name, action, answer.why or NotInductive(action))
+
+    def gaps_of(self, goals: Iterable[int]) -> tuple[ProofGap, ...]:
+        """Return the failed obligations of the latest run in order of failure, or none if all `goals` are proved."""
+        return () if set(goals) <= self.proved_properties() else tuple(self.gaps.values())
 
     def _check_base_cases(self, pool: SolverPool, goals: set[int], k: int) -> set[int]:
         """Return the goals not shown to hold in the first `k` states, and record the trivially true ones."""

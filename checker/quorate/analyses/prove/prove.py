@@ -38,6 +38,7 @@ from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError, ParameterError, did_you_mean, join_names
+from quorate.data.reasons.parameterized import ProofGap
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
     ActionsProvedDead,
@@ -160,6 +161,7 @@ def prove(
     if use_cache:
         cache_proofs(best.build, proofs, inferred)
     result = require_total_history(model, best.to_result(goals))
+    result = _mark_instance_lemmas(result, best.build.model, unbounded)
     if is_hopeless:
         hint = f"Give {join_names(unbounded)} a value to prove the properties for that instance."
         result = dataclasses.replace(result, refused=tuple(dataclasses.replace(d, hint=hint) for d in result.refused))
@@ -178,6 +180,19 @@ def skipped_properties(model: Model, names: Sequence[str] | None) -> tuple[Skipp
     """Return the named properties (all by default) that induction cannot decide: temporal and `@reachable` ones."""
     requested = select_properties(model, names)
     return tuple(SkippedProperty(p.name, p.kind) for p in requested if p.is_temporal or p.kind == "reachable")
+
+
+def _mark_instance_lemmas(result: ProofResult, model: Model, required: Sequence[str]) -> ProofResult:
+    """Make a lemma inconclusive if it is proved for `model` but failed for all values of the `required` parameters."""
+    failed = {gap.property for gap in result.gaps} if required else set()
+    verdict = Inconclusive(ProvedForInstance(str(model), tuple(required)))
+    lemmas = tuple(
+        dataclasses.replace(lemma, verdict=verdict)
+        if lemma.name in failed and isinstance(lemma.verdict, Proved)
+        else lemma
+        for lemma in result.lemmas
+    )
+    return dataclasses.replace(result, lemmas=lemmas)
 
 
 def _failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) -> ProofResult:
@@ -208,6 +223,7 @@ class ProofAttempt:
     lemma_results: tuple[PropertyResult, ...]
     verdict: Verdict
     assumptions: ProofAssumptions
+    instance_gaps: tuple[ProofGap, ...] = ()
 
     @property
     def ranking_key(self) -> tuple[int, int]:
@@ -230,6 +246,7 @@ class ProofAttempt:
             tried=general.parameters if len(general.goals) < len(goals) else (),
             refused=general.unsupported,
             gaps=general.gaps,
+            instance_gaps=self.instance_gaps,
             failing=model._failing,
             bounds=self.assumptions.bounds,
             possible_failures=self.assumptions.failures,
@@ -267,10 +284,11 @@ class ProofSession:
         unproved = [prop for prop in self.goals if prop.name not in by_name]
         verdict = _parameterized_verdict(general, build, self.stopped)
         lemma_results, assumptions = general.lemmas, general.assumptions
+        gaps: tuple[ProofGap, ...] = ()
         if unproved or not by_name:
             if general.parameters and not general.unsupported:
                 build = self.find_failing_instance(build, general.parameters, unproved) or build
-            results, lemmas, fixed_assumptions = self.prove_instance(build, unproved, explore_time)
+            results, lemmas, fixed_assumptions, gaps = self.prove_instance(build, unproved, explore_time)
             assumptions |= fixed_assumptions
             vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), self.stopped)
             by_name |= {result.name: result for result in results}
@@ -278,7 +296,7 @@ class ProofSession:
             verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
             if required and isinstance(verdict, Proved):
                 verdict = Inconclusive(ProvedForInstance(str(build.model), tuple(required)))
-        return ProofAttempt(build, general, by_name, lemma_results, verdict, assumptions)
+        return ProofAttempt(build, general, by_name, lemma_results, verdict, assumptions, gaps)
 
     def find_failure(
         self, build: ModelBuild, attempt: ProofAttempt, explore_time: float
@@ -355,13 +373,14 @@ class ProofSession:
 
     def prove_instance(
         self, build: ModelBuild, goals: Sequence[Property], explore_time: float
-    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], ProofAssumptions]:
-        """Prove the goals at the model's parameter values. Return (goal results, lemma results, assumptions)."""
+    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], ProofAssumptions, tuple[ProofGap, ...]]:
+        """Prove the goals at the model's parameter values. Return (goal results, lemma results, assumptions, gaps)."""
         prover = Prover(build, self.candidates, self.query_time, self.stopped, self.log)
         system = build.system(self.candidates)
         targets = [index for index in prover.indices if self.candidates[index] in goals]
         with open_solver_pool(prover.make_solver, self.workers) as pool:
             prover.run(pool, targets, self.k)
+            gaps = prover.gaps_of(targets)
             has_proofs = bool(prover.proved_properties() & set(targets))
             no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
         seconds = self.exploration_seconds(explore_time)
@@ -379,7 +398,7 @@ class ProofSession:
         assumptions = (
             ProofAssumptions(proof_bounds(build.model, system), failures) if has_proofs else ProofAssumptions()
         )
-        return assumptions.annotate_all(results), assumptions.annotate_all(lemma_results), assumptions
+        return assumptions.annotate_all(results), assumptions.annotate_all(lemma_results), assumptions, gaps
 
     def never_fails(self, build: ModelBuild, explore_time: float) -> bool:
         """Return True if a search visits all reachable states and no step fails."""

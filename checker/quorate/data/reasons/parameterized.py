@@ -1,15 +1,16 @@
-"""Reasons why a parameterized proof or invariant inference failed."""
+"""Reasons why a proof or invariant inference failed."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 from quorate.data.trace import Trace
 
-# -- parameterized proofs
+# -- unproved obligations
 
 
 @dataclass(frozen=True)
@@ -27,20 +28,32 @@ class ConsecutionUnproved:
 
 @dataclass(frozen=True)
 class LemmaUnproved:
+    """An induction step that relied on `lemmas`, and has no proof now that they have failed."""
+
     property: str
+    action: str
+    lemmas: tuple[str, ...]
 
 
-ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved
+@dataclass(frozen=True)
+class LemmaNotEncodable:
+    property: str
+    message: str
+
+
+ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved | LemmaNotEncodable
 
 
 def describe_proof_gap(gap: ProofGap) -> str:
     match gap:
         case InitiationUnproved(name, reason):
-            return f"{name} in the initial states ({inconclusive.describe_reason(reason)})"
+            return f"{name} in the base case ({inconclusive.describe_reason(reason)})"
         case ConsecutionUnproved(name, action, reason):
             return f"{name} after {action} ({inconclusive.describe_reason(reason)})"
-        case LemmaUnproved(name):
-            return f"{name}, which depends on an unproved lemma"
+        case LemmaUnproved(name, action, lemmas):
+            return f"{name} after {action} (relies on the unproved {join_names(lemmas)})"
+        case LemmaNotEncodable(name, message):
+            return f"{name} ({message})"
         case _:
             assert_never(gap)
 

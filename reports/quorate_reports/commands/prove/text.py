@@ -7,7 +7,15 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from quorate.data.errors import join_names
-from quorate.data.reasons.parameterized import LemmasTimedOut, LemmasUnconfirmed, OnlyInstanceProved, describe_failure
+from quorate.data.reasons.parameterized import (
+    LemmasTimedOut,
+    LemmasUnconfirmed,
+    LemmaUnproved,
+    OnlyInstanceProved,
+    ProofGap,
+    describe_failure,
+    describe_proof_gap,
+)
 from quorate.data.results import ProofResult, PropertyResult
 from quorate.data.verdict import (
     Holds,
@@ -41,6 +49,7 @@ from quorate_reports.text.wording import (
 )
 
 SKIPPED = Proof("skipped")
+MAX_FAILURES = 4
 SMALLEST_NOTE = "; a search found no violation in smaller instances"
 
 
@@ -62,8 +71,10 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
             page.line(
                 (f"proved {format_scope(result)}: {join_names(generalized_properties(result))}", DIM), indent=2, hang=2
             )
-        if result.refused or result.why_no_lemmas is None:
-            page.line((_explain_not_parameterized(result), DIM), indent=2, hang=2)
+        _write_parameterized_failure(page, result)
+    is_repeated = _first_failed(result.gaps) == _first_failed(result.instance_gaps)
+    if _has_failed_lemma(result, result.instance_gaps) and not is_repeated and not isinstance(result.verdict, Violated):
+        _write_gaps(page, "first failure at this size", result.instance_gaps)
     write_assumptions(page, result)
     _write_inferred_lemmas(page, result)
     if result.step_labels and result.refused and result.refused[0].hint and isinstance(result.verdict, Inconclusive):
@@ -137,15 +148,40 @@ def _plural_node_name(name: str) -> str:
     return f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else f"{noun}s"
 
 
-def _explain_not_parameterized(result: ProofResult) -> str:
+def _write_parameterized_failure(page: TextPage, result: ProofResult) -> None:
     """Explain why a proof, or part of it, holds only for the current parameter values."""
-    if not result.refused:
+    if result.refused:
+        first = result.refused[0]
+        location = f"{Path(first.span.path).name}:{first.span.line}: " if first.span else ""
+        page.line((printable(f"no parameterized proof: {location}{first.message}"), DIM), indent=2, hang=2)
+    if _has_failed_lemma(result, result.gaps):
+        _write_gaps(page, "first failure of the parameterized proof", result.gaps)
+    elif not result.refused and result.why_no_lemmas is None:
         gap = f": {printable(result.missing[0])}" if result.missing else ""
         rest = f", and {len(result.missing) - 1} more" if len(result.missing) > 1 else ""
-        return f"z3 found no parameterized proof{gap}{rest}"
-    first = result.refused[0]
-    location = f"{Path(first.span.path).name}:{first.span.line}: " if first.span else ""
-    return printable(f"no parameterized proof: {location}{first.message}")
+        page.line((f"z3 found no parameterized proof{gap}{rest}", DIM), indent=2, hang=2)
+
+
+def _has_failed_lemma(result: ProofResult, gaps: Sequence[ProofGap]) -> bool:
+    """Return True if a lemma failed, or a property that another proof relied on."""
+    goals = {item.name for item in result.properties}
+    return any(gap.property not in goals or isinstance(gap, LemmaUnproved) for gap in gaps)
+
+
+def _first_failed(gaps: Sequence[ProofGap]) -> str | None:
+    return gaps[0].property if gaps else None
+
+
+def _write_gaps(page: TextPage, title: str, gaps: Sequence[ProofGap]) -> None:
+    """Write the first failed obligation, a few more failures, and the properties that failed as a consequence."""
+    causes = [printable(describe_proof_gap(gap)) for gap in gaps if not isinstance(gap, LemmaUnproved)]
+    page.line((f"{title}:", WARN), f" {causes[0]}", indent=2, hang=2)
+    for cause in causes[1:MAX_FAILURES]:
+        page.line((f"also failed: {cause}", DIM), indent=2, hang=2)
+    if len(causes) > MAX_FAILURES:
+        page.line((f"and {len(causes) - MAX_FAILURES} more, which `--format json` lists", DIM), indent=2)
+    if dependents := [printable(gap.property) for gap in gaps if isinstance(gap, LemmaUnproved)]:
+        page.line((f"unproved as a consequence: {join_names(dependents)}", DIM), indent=2, hang=2)
 
 
 def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
@@ -191,7 +227,11 @@ def write_proof_body(page: TextPage, result: ProofResult) -> None:
     if items:
         page.blank()
         _write_proof_table(page, result)
-    unproved = [item for item in items if not isinstance(item.verdict, Proved)]
+    unproved = [item for item in items if not _has_proof(item)]
+    if not isinstance(result.verdict, Violated):
+        # A failed lemma comes before the properties that relied on it.
+        order = {gap.property: position for position, gap in enumerate(result.instance_gaps)}
+        unproved.sort(key=lambda item: order.get(item.name, len(order)))
     for item in unproved:
         if not _is_undecided(item):
             page.blank()
@@ -206,12 +246,15 @@ def _write_proof_table(page: TextPage, result: ProofResult) -> None:
     """Write one row per property and lemma. Dependencies are shown as row numbers because names are long."""
     numbers = {item.name: number for number, item in enumerate((*result.properties, *result.lemmas), start=1)}
     rows: list[list[Segment]] = []
+    not_general = {gap.property for gap in result.gaps}
     for item in (*result.properties, *result.lemmas):
         proof = item.proof or SKIPPED
         if result.lemmas and item is result.lemmas[0]:
             rows.append([("    lemma", DIM), "", "", ""])
         name = f"{numbers[item.name]:>2}  {printable(item.name)}"
         status = (proof_label(proof), proof_style(proof))
+        if item.name in not_general and _has_proof(item):
+            status = ("this size only", WARN)
         rows.append([name, status, format_duration(proof.seconds), _format_dependencies(proof, numbers)])
     page.table(["    property", "proof", "time", "depends on"], rows, indent=1, align="llr")
 
@@ -238,6 +281,11 @@ def _format_by_status(items: Sequence[PropertyResult]) -> str:
         reason = f": {printable(proof.reason)}" if proof.status == "unknown" and proof.reason else ""
         groups.setdefault(f"{status}{reason}", []).append(printable(item.name))
     return "; ".join(f"{', '.join(names)} ({status})" for status, names in groups.items())
+
+
+def _has_proof(item: PropertyResult) -> bool:
+    """Return True if a property is proved, at least for the current parameter values."""
+    return isinstance(item.verdict, Proved) or (item.proof or SKIPPED).status in ("inductive", "trivial")
 
 
 def _is_undecided(item: PropertyResult) -> bool:

@@ -22,7 +22,7 @@ from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failur
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.data.reasons.parameterized import ConsecutionUnproved, InitiationUnproved, LemmaUnproved, ProofGap
+from quorate.data.reasons.parameterized import LemmaNotEncodable, ProofGap
 from quorate.data.reasons.unproved import OtherStepNotInductive
 from quorate.data.results import PropertyResult
 from quorate.language.properties.base import Property
@@ -82,18 +82,6 @@ class ParameterizedProver(Prover):
         ]
         answers = pool.answers(queries, self.stopped)
         return tuple(self.action_names[query.action] for query, answer in answers if answer.status == "yes")
-
-    def first_unproved_obligation(self, goal: int) -> ProofGap:
-        """Return the first obligation of `goal` that z3 could not prove."""
-        name = self.properties[goal].name
-        at_start = self.base_cases[goal].why
-        if at_start is not None:
-            return InitiationUnproved(name, at_start)
-        for action, step in enumerate(self.action_names):
-            answer = self.step_cases.get((goal, action))
-            if answer is not None and answer.why is not None and answer is not SKIPPED_ANSWER:
-                return ConsecutionUnproved(name, step, answer.why)
-        return LemmaUnproved(name)
 
     def result(self, goal: int, explainer: ProofExplainer) -> PropertyResult:
         result = super().result(goal, explainer)
@@ -183,8 +171,11 @@ def _attempt_proof(
         prover.run(pool, targets, 1)
         proven = [number for number in targets if number in prover.proved_properties()]
         dead_actions = prover.find_dead_actions(pool) if proven else ()
-        gaps = tuple(prover.first_unproved_obligation(goal) for goal in targets if goal not in proven)
+        gaps = prover.gaps_of(targets)
         no_failure = prove_no_failure(prover, pool, solver.system) if proven else NoFailureProof()
+    if gaps:
+        left_out = [(prop, error) for prop, error in property_errors.items() if error is not None and prop not in goals]
+        gaps = (*(LemmaNotEncodable(prop.name, error.message) for prop, error in left_out), *gaps)
     if proven:
         validate_encoding(solver, build.model, sorted(prover.proved_properties()))
     assumptions = _collect_assumptions(build, solver, names, proven, no_failure) if proven else ProofAssumptions()
