@@ -25,11 +25,11 @@ from quorate.language.diagram_variables import declared_diagram_variables
 from quorate.language.display_hints import recorded_step_title
 from quorate.language.enabled import bound_guard
 from quorate.language.initial_value_hints import suggest_init
+from quorate.language.lemma_uses import check_uses
 from quorate.language.overrides import rebind_fairness, rebind_property
 from quorate.language.params import Constant, NodeCount, Param, capacity_scale, constant_to_data, unknown_parameter
 from quorate.language.properties.base import ExpectedViolation, Property
 from quorate.language.properties.fairness import apply_fairness
-from quorate.language.properties.lemma_uses import check_uses
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.property_templates import check_template_variables
 from quorate.language.random_arguments import ProbabilityError

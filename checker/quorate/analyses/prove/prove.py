@@ -55,10 +55,10 @@ from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
 from quorate.language.generated_steps import step_labels
+from quorate.language.lemma_uses import check_uses
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
-from quorate.language.properties.lemma_uses import check_uses
 from quorate.language.state import State
 from quorate.language.unbounded_int import has_unbounded_int
 from quorate.search.verdicts import fault_result
