@@ -17,6 +17,7 @@ from quorate.data.errors import UsageError
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.display_hints import record_sql, record_title, title
+from quorate.language.history.erasure import is_history_block
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import compile_function, generated_tree
@@ -181,6 +182,8 @@ class _GuardBuilder:
                 self.may_write(test)
                 # A failing step counts as enabled, and the search reports the failure.
                 return _emit_return_unless(test, True, node)
+            case ast.If() if is_history_block(node):
+                return []
             case ast.If(test, body, orelse):
                 self.may_write(test)
                 then, otherwise = self.rewrite_branches(body, orelse)

@@ -26,6 +26,7 @@ from quorate import (
     require,
     with_faults,
 )
+from quorate.analyses.mutation.mutants import generate_mutants
 from quorate.compiler.compile import compile_model
 from quorate.compiler.lint import lint_model
 from quorate.compiler.same_transitions import transition_difference
@@ -247,6 +248,50 @@ def test_erasure_preserves_the_steps_of_random_models(count, load):
         assert edges(model, "xy") == edges(oracle, "xy"), members
         assert edges(with_history(model), "xyh") == edges(oracle, "xyh"), members
     assert count / 4 < accepted < count
+
+
+class Door(Model):
+    is_open = Bool(init=False)
+    knocked = History(Bool(init=False))
+
+    @action
+    def enter(self):
+        self.knocked = True
+        require(not self.is_open)
+        self.is_open = True
+
+    @invariant
+    def can_enter(self):
+        return self.enabled(self.enter) != self.is_open
+
+
+def test_a_history_update_before_a_guard_does_not_affect_enabled():
+    for model in (Door(), with_history(Door())):
+        compile_model(model)
+        (start,) = model.initial_states()
+        assert [model.at(state).can_enter() for state in (start, model.successors(start)[0].state)] == [True, True]
+
+
+def test_only_the_ordinary_statements_of_a_method_are_mutated():
+    removed = {line.strip() for mutant in generate_mutants(Door) for hunk in mutant.hunks() for line in hunk[0]}
+    assert removed == {"require(not self.is_open)", "self.is_open = True"}
+
+
+def test_a_mixin_and_a_module_function_can_hold_history():
+    class Peaks:
+        peak = History(Int(0, 3, init=0))
+
+    class Mixed(Peaks, Tank):
+        def fill(self):
+            super().fill()
+            record_peak(self)
+
+    assert transition_difference(Mixed(), Tank()) is None
+    assert edges(with_history(Mixed()), ["level", "peak"]) == edges(with_history(Logged()), ["level", "peak"])
+
+
+def record_peak(m):
+    m.peak = max(m.peak, m.level)
 
 
 class Workers(Model):

@@ -23,6 +23,7 @@ from quorate.analyses.repair.results import FileChange
 from quorate.compiler.source import SourceCache
 from quorate.language.actions import ActionDeclaration
 from quorate.language.database.declarations import Transaction
+from quorate.language.history.erasure import history_lines
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
@@ -54,7 +55,8 @@ class Mutant(FileChange):
 
 def generate_mutants(model: type[Model]) -> list[Mutant]:
     """Return all first-order mutants of a model's actions and their helpers, in source order. Inherited methods are
-    included, but properties, constraints and helpers that are overridden without calling `super()` are not."""
+    included, but properties, constraints, history updates and helpers that are overridden without calling `super()`
+    are not."""
     mutants: list[Mutant] = []
     for owner, name, source in find_methods(model, names_used_by_actions(model)):
         # Mutate the `def` in the class body, not the wrapper that a decorator returns.
@@ -62,7 +64,9 @@ def generate_mutants(model: type[Model]) -> list[Mutant]:
         if function.__qualname__.endswith(f"{owner.__name__}.{name}") and _is_action_or_helper(model, owner, name):
             source = source if function is source.code else SourceCache().function(function)
             if Path(source.path).is_file():
-                mutants += _MethodMutator(owner.__module__, Path(source.path), source.tree).generate()
+                generated = _MethodMutator(owner.__module__, Path(source.path), source.tree).generate()
+                skipped = history_lines(vars(owner)[name])
+                mutants += [mutant for mutant in generated if mutant.line not in skipped]
     return sorted(dict.fromkeys(mutants), key=lambda mutant: mutant.source_order)
 
 

@@ -18,7 +18,7 @@ from quorate.data.errors import LoadError, Span
 from quorate.language.actions import require
 from quorate.language.model import Model, user_classes
 from quorate.language.source.parse_cache import exec_source, parse_file
-from quorate.language.transform.generated_functions import generated_tree
+from quorate.language.transform.generated_functions import as_written, generated_tree
 
 SWITCH_VARIABLE = "mend_"
 """The state variable that selects the active candidate. No step changes it, and 0 selects the unedited model."""
@@ -129,9 +129,9 @@ def find_methods(model: type[Model], names: Container[str]) -> Iterator[tuple[ty
             # Unwrap an action or transaction, a property, or a cached property.
             function = next((getattr(member, key) for key in ("body", "fget", "func") if hasattr(member, key)), member)
             function = function if isinstance(function, FunctionType) else inspect.unwrap(function)
-            if isinstance(function, FunctionType) and generated_tree(function) is None:
+            if isinstance(function, FunctionType) and generated_tree(as_written(function)) is None:
                 try:
-                    source = sources.function(function)
+                    source = sources.function(as_written(function))
                 except LoadError:
                     continue
                 if not source.path.startswith("<") or source.path.startswith("<ipython"):

@@ -15,7 +15,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.history.effects import Effect, EffectAnalysis, function_tree, method_function
-from quorate.language.transform.generated_functions import replace_body
+from quorate.language.transform.generated_functions import generated_tree, is_generated, replace_body
 
 FLAG = "_keeps_history"
 JUMPS = (ast.Return, ast.Break, ast.Continue)
@@ -25,6 +25,15 @@ COMPREHENSIONS = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp)
 def is_history_block(node: ast.AST) -> bool:
     """Return True for an `if` statement that this transformation generated."""
     return isinstance(node, ast.If) and isinstance(node.test, ast.Attribute) and node.test.attr == FLAG
+
+
+def history_lines(member: Any) -> set[int]:
+    """Return the source lines of a method that a search without history skips."""
+    function = method_function(member)
+    tree = None if function is None else generated_tree(function)
+    blocks = (node for node in ([] if tree is None else ast.walk(tree)) if isinstance(node, ast.If))
+    statements = (statement for block in blocks if is_history_block(block) for statement in block.body)
+    return {line for node in statements for line in range(node.lineno, (node.end_lineno or node.lineno) + 1)}
 
 
 def wrap_history_updates(model: Any) -> None:
@@ -105,6 +114,8 @@ class _Slicer:
                 return self._loop(node, after)
             case ast.Return(None | ast.Constant(None)) | ast.Break() | ast.Continue():
                 return None if isinstance(node, after.idle_jumps) else (node, after.live | after.live_at_jump)
+            case ast.Expr(ast.Constant()) if is_generated(node):
+                pass  # a marker that the search reports
             case ast.Pass() | ast.Expr(ast.Constant()):
                 return None
             case ast.Expr() if self.effects.of_node(node, self.function) == Effect.HISTORY:

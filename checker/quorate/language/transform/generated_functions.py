@@ -16,6 +16,7 @@ from quorate.language.milestones import copy_milestones
 from quorate.language.source.parse_cache import compile_source
 
 _TREE_ATTRIBUTE = "__quorate_tree__"
+_ORIGINAL_ATTRIBUTE = "__quorate_original__"
 
 
 def generated_tree(function: FunctionType) -> ast.FunctionDef | None:
@@ -51,8 +52,18 @@ def replace_body(function: FunctionType, tree: ast.FunctionDef) -> None:
     """Make `function` run `tree`, which must use the same closure variables. References to the function stay valid."""
     code = compile_function(tree, function, {}).__code__
     assert code.co_freevars == function.__code__.co_freevars
+    original = FunctionType(function.__code__, function.__globals__, None, function.__defaults__, function.__closure__)
+    original.__kwdefaults__ = function.__kwdefaults__
+    vars(original).update(vars(function))
+    vars(function)[_ORIGINAL_ATTRIBUTE] = original
     function.__code__ = code.replace(co_qualname=function.__code__.co_qualname)
     vars(function)[_TREE_ATTRIBUTE] = tree
+
+
+def as_written(function: FunctionType) -> FunctionType:
+    """Return a function as it was before `replace_body`, for tools that edit its source."""
+    original: FunctionType = vars(function).get(_ORIGINAL_ATTRIBUTE, function)
+    return original
 
 
 def _nested_code(outer: CodeType, name: str) -> CodeType:
