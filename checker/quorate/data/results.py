@@ -220,6 +220,37 @@ class Symmetry:
 
 
 @dataclass(frozen=True)
+class Removed:
+    """The parts of a model's state outside a cone of influence: `variables`, types of `messages` ("Ack in network")
+    and record `fields` ("Entry.value"). It is falsy if nothing was removed."""
+
+    variables: tuple[str, ...] = ()
+    messages: tuple[str, ...] = ()
+    fields: tuple[str, ...] = ()
+
+    def __bool__(self) -> bool:
+        return bool(self.variables or self.messages or self.fields)
+
+
+@dataclass(frozen=True)
+class ReducedSearch:
+    """One search of a check with `reduce`, for the `properties` that share a cone of influence.
+
+    `dead_cells` describes the rules that z3 proved. The search found `distinct` states, and `stored` of them after
+    symmetry reduction. `is_fallback` means that the full model was searched because it did not reproduce a trace of
+    the slice.
+    """
+
+    properties: tuple[str, ...]
+    removed: Removed
+    dead_cells: tuple[str, ...]
+    distinct: int
+    stored: int
+    is_complete: bool
+    is_fallback: bool = False
+
+
+@dataclass(frozen=True)
 class Audit:
     """Statistics of a successful cross-check of a search.
 
@@ -247,7 +278,8 @@ class CheckResult(Renderable):
     hexadecimal digits. `symmetry` reports on symmetry reduction. `walks` is set for random simulation, which counts no
     distinct states. `along` is the scenario that constrained the search; a state counts once per position in it.
     `failing` is the type of the nodes that may crash or be partitioned. `uncaught_errors` lists the errors that
-    ended a transaction in the explored steps.
+    ended a transaction in the explored steps. With `reduce`, `reductions` lists the searches, the counts are their
+    sums, and there is no coverage.
     """
 
     model: str
@@ -272,6 +304,23 @@ class CheckResult(Renderable):
     along: str | None = None
     failing: str | None = None
     uncaught_errors: tuple[UncaughtError, ...] = ()
+    reductions: tuple[ReducedSearch, ...] = ()
+
+    @property
+    def is_reduced(self) -> bool:
+        """True if `reduce` removed something from a search, so that the counts are not those of the full model."""
+        return any(search.removed or search.dead_cells for search in self.reductions)
+
+    @property
+    def not_checked(self) -> tuple[str, ...]:
+        """The failures that `reduce` may have hidden: "assertions" and "runtime errors" in removed code, and
+        "deadlock"."""
+        if not self.is_reduced:
+            return ()
+        # Sweeping dead cells preserves failing steps, so one complete search without slicing finds them all.
+        is_covered = any(search.is_complete and not search.removed for search in self.reductions)
+        is_sliced = any(search.removed for search in self.reductions)
+        return ("assertions", "runtime errors", "deadlock") if is_sliced and not is_covered else ("deadlock",)
 
     @property
     def warnings(self) -> tuple[str, ...]:

@@ -45,6 +45,7 @@ def check_to_data(
         },
         "levels": list(result.levels),
         "symmetry": _symmetry_to_data(result.symmetry),
+        "reduction": _reduction_to_data(result),
         "memory_bytes": result.memory_bytes,
         "actions": [
             {"name": action.name, "enabled": action.enabled, "generated": action.generated} for action in result.actions
@@ -116,6 +117,22 @@ def sweep_to_data(
 
 def _symmetry_to_data(sym: Symmetry | None) -> dict[str, Any] | None:
     return None if sym is None else {"nodes": list(sym.nodes), "kept": sym.kept, "reason": sym.reason}
+
+
+def _reduction_to_data(result: CheckResult) -> dict[str, Any] | None:
+    searches = [
+        {
+            "properties": list(search.properties),
+            "removed": {part: list(names) for part, names in asdict(search.removed).items()},
+            "dead_cells": list(search.dead_cells),
+            "distinct": search.distinct,
+            "stored": search.stored,
+            "complete": search.is_complete,
+            "fallback": search.is_fallback,
+        }
+        for search in result.reductions
+    ]
+    return {"searches": searches, "not_checked": list(result.not_checked)} if searches else None
 
 
 def _verdict_reason(verdict: Verdict) -> str | None:

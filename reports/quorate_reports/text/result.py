@@ -19,7 +19,7 @@ from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
-from quorate_reports.text.scope import format_statistics, scope_lines
+from quorate_reports.text.scope import format_statistics, reduction_lines, scope_lines
 from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.trace import write_trace_headline, write_violation
 from quorate_reports.text.values import printable
@@ -72,6 +72,8 @@ def write_check_report(
         if result.walks is None and result.states.distinct:
             page.blank()
             _write_statistics_line(page, result)
+        for line in reduction_lines(result):
+            page.line(line, indent=2, hang=2)
     else:
         _write_no_violation(page, result, verbose=verbose)
     if result.uncaught_errors:
@@ -190,7 +192,7 @@ def _vacuous_headline(result: CheckResult) -> str:
 
 def _success_headline(result: CheckResult) -> str:
     """Return the headline of a passing check. It mentions reachability properties only if there are no others."""
-    states = f"({pluralize(result.states.distinct, 'state')})"
+    states = f"({pluralize(result.states.distinct, 'state')}{' after reduction' if result.is_reduced else ''})"
     is_bounded = isinstance(result.verdict, HoldsWithinBounds)
     holding = [prop for prop in result.properties if prop.kind not in REACHABILITY_KINDS]
     if result.along is not None and not result.properties:
@@ -199,7 +201,9 @@ def _success_headline(result: CheckResult) -> str:
         scope = f"along these steps {states}"
     elif is_bounded:
         scope = f"within the bounds {states}"
-    elif any(prop.kind in TEMPORAL_KINDS for prop in holding) or (result.properties and not holding):
+    elif (
+        result.is_reduced or any(prop.kind in TEMPORAL_KINDS for prop in holding) or (result.properties and not holding)
+    ):
         scope = states
     else:
         scope = f"in {_format_all_states(result.states.distinct)}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from quorate.data.errors import join_names
-from quorate.data.results import CheckResult
+from quorate.data.results import CheckResult, ReducedSearch
 from quorate.data.verdict import Cut
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.properties import is_proved
@@ -33,10 +33,36 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
     lines = [
         "Cannot fail: vacuous, since every type-correct state satisfies it" if is_vacuous else "",
         _format_proof_line(result),
+        *reduction_lines(result),
         f"Symmetry reduction: {format_symmetry(result.symmetry)}" if result.symmetry and is_reduced else "",
         _format_bounds_line(result, width),
     ]
     return [line for line in lines if line]
+
+
+def reduction_lines(result: CheckResult) -> list[str]:
+    """Return the lines on what `--reduce` removed from each search, and on what was therefore not checked."""
+    lines = [line for search in result.reductions for line in _describe_search(search, len(result.reductions) > 1)]
+    if result.not_checked == ("deadlock",):
+        lines.append("Not checked: deadlock")
+    elif result.not_checked:
+        lines.append("Not checked: assertions and runtime errors outside the cone of influence, and deadlock")
+    return list(map(printable, lines))
+
+
+def _describe_search(search: ReducedSearch, is_one_of_several: bool) -> list[str]:
+    scope = f" for {join_names(search.properties)} ({pluralize(search.distinct, 'state')})" if is_one_of_several else ""
+    if search.is_fallback:
+        return [f"Not reduced{scope}: the full model did not reproduce a trace of the slice"]
+    if not search.removed and not search.dead_cells:
+        return [f"Not reduced{scope}: nothing was removed"]
+    removed = search.removed
+    parts = (("variable", removed.variables), ("message type", removed.messages), ("field", removed.fields))
+    listed = [f"{noun}{'s' * (len(names) > 1)} {join_names(names)}" for noun, names in parts if names]
+    lines = [f"Removed{scope}: {'; '.join(listed)}"] if listed else []
+    if search.dead_cells:
+        lines.append(f"Reset when dead{scope}, as proved by z3: {'; '.join(search.dead_cells)}")
+    return lines
 
 
 def _format_proof_line(result: CheckResult) -> str:

@@ -51,6 +51,7 @@ def check(
     resume: bool = False,
     executor: Executor | None = None,
     along: str | None = None,
+    reduce: bool = False,
 ) -> CheckResult:
     """Explore every reachable state of a model by breadth-first search, and check its properties.
 
@@ -75,6 +76,11 @@ def check(
 
     `symmetry` enables symmetry reduction from 100,000 states on, if the model's nodes are interchangeable: the search
     stores one representative of each set of symmetric states, but still counts them all.
+
+    `reduce` searches only what the properties depend on, once per cone of influence, and merges states that differ only
+    in dead messages or variables. Counterexamples are still shortest, but counts differ and failing steps outside the
+    cones are not found: see `reductions` and `not_checked` in the result. It excludes temporal properties, `deadlock`,
+    `audit`, `with_digest`, `along` and `store`, and starts no background proofs.
 
     With `z3_time`, a background process tries to prove the invariants during a long search. If no violation is found,
     `check` waits up to that many seconds for the proofs, and sets `cannot_fail` on invariants that hold in every
@@ -115,7 +121,14 @@ def check(
             resume=resume,
             executor=executor,
         )
-        _validate_store_options(options, select_properties(build.model, properties))
+        selected = select_properties(build.model, properties)
+        if reduce:
+            from quorate.analyses.reduce.reduce import check_reduced, validate_reduce_options
+
+            validate_reduce_options(options, selected, along)
+            _validate_store_options(options, selected)
+            return _flag_vacuous_invariants(check_reduced(build, selected, options), build, properties, options)
+        _validate_store_options(options, selected)
         if along is None:
             return _run_check(build, properties, options)
         from quorate.analyses.check.scenario_check import ScenarioChecker

@@ -12,7 +12,7 @@ from quorate.data.fieldless import Fieldless
 
 CommandGoal: TypeAlias = Literal[
     "show", "mend", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
-    "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness",
+    "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness", "reduce",
 ]  # fmt: skip
 
 
@@ -38,6 +38,8 @@ def command_label(suggestion: SuggestedCommand) -> str:
             return "Resume the search"
         case "use disk":
             return "Search on disk"
+        case "reduce":
+            return "Search a reduced model"
         case "simulate":
             return "Simulate random walks"
         case "simulate along":

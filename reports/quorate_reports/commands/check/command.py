@@ -20,7 +20,7 @@ from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate_reports.cli.save_trace import require_writable
-from quorate_reports.commands.check.next_commands import suggest_next_steps
+from quorate_reports.commands.check.next_commands import suggest_next_steps, suggest_reduce
 from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
 from quorate_reports.commands.check.state_layout import layout_to_data, write_layout
@@ -58,6 +58,9 @@ class CheckCommand:
             _validate_report_path(self.options.report, grid)
         if self.options.store is not None and grid.swept:
             raise UsageError("--store cannot be used with a sweep", hint="give each parameter one value")
+        if self.options.reduce and self.options.coverage:
+            message = "--reduce cannot be used with --coverage: a reduction does not preserve coverage"
+            raise UsageError(message, hint="leave out --reduce or --coverage")
         is_quiet = self.options.quiet and not self.options.is_json
         hides_z3 = (is_quiet or self.options.format == "junit") and self.options.report is None
         if self.options.z3_time is None and (grid.swept or hides_z3):
@@ -128,7 +131,9 @@ class CheckCommand:
             self.page.blank()
             write_details(self.page, run.result, reproduce=run.reproduce)
         else:
-            steps = suggest_next_steps(run.instance, run.result, replace(self.options, store=run.store), run.files)
+            options = replace(self.options, store=run.store)
+            steps = suggest_reduce(run.instance, run.result, options, self.interrupted)
+            steps += suggest_next_steps(run.instance, run.result, options, run.files)
             write_check_report(self.page, run.result, files=run.files, notes=notes, next_steps=steps)
         return run.result.exit_code
 

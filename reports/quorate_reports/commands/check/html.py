@@ -22,7 +22,7 @@ from quorate_reports.text.coverage import suspicious_conditions
 from quorate_reports.text.details import detailed_verdict, verdict_remark
 from quorate_reports.text.properties import doc_summary, group_properties
 from quorate_reports.text.result import counterexamples, format_headline
-from quorate_reports.text.scope import format_statistics
+from quorate_reports.text.scope import format_statistics, reduction_lines
 from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.values import format_value, printable
 from quorate_reports.text.wording import (
@@ -107,7 +107,11 @@ def check_to_html(
         tone=CSS_CLASSES[verdict_style(result.verdict)],
         is_violated=isinstance(result.verdict, Violated),
         searched=format_statistics(result),
-        notes=[*describe_uncaught_errors(result.uncaught_errors), *(printable(describe_note(note)) for note in notes)],
+        notes=[
+            *reduction_lines(result),
+            *describe_uncaught_errors(result.uncaught_errors),
+            *(printable(describe_note(note)) for note in notes),
+        ],
         warnings=[printable(warning) for warning in result.warnings],
         facts=_statistics_rows(result),
         groups=groups,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
@@ -15,7 +16,9 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
 from quorate.execution.missing_guard_hints import is_full_network
 from quorate.host import shell
+from quorate.host.deadline import Deadline
 from quorate.host.input import STDIN_PATH
+from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data, increment_parameters
 from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
@@ -37,6 +40,10 @@ if TYPE_CHECKING:
 
 MAX_STATES_TO_ENLARGE = 200_000
 """Above this many states, a larger instance may be slow to check and is not suggested."""
+LONG_SEARCH_SECONDS = 10.0
+"""After a search of this length, `--reduce` is suggested even if the search finished."""
+DEAD_CELL_TIME_FRACTION = 0.25
+"""The fraction of a long search's time that z3 may spend on finding out whether `--reduce` would help."""
 
 
 def suggest_next_steps(
@@ -59,6 +66,7 @@ def suggest_next_steps(
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
             if options.along is not None:
                 return [SuggestedCommand("simulate along", simulate)]
+            options = replace(options, reduce=False)
             constrained = shell_command("check", replace(options, along=f"{_example_first_step(model)}, ..."), params)
             steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
             if cause == "memory" and not any(prop.is_temporal for prop in selected_properties(model, options.only)):
@@ -66,6 +74,29 @@ def suggest_next_steps(
             return steps
     liveness = suggest_liveness(type(model), options.model)
     return [*liveness, *(suggest_suite(type(model), options.model) or _suggest_larger_check(model, result, options))]
+
+
+def suggest_reduce(
+    model: Model, result: CheckResult, options: CheckOptions, interrupted: Callable[[], bool] | None
+) -> list[SuggestedCommand]:
+    """After a long or stopped search, suggest `--reduce` for the properties for which it removes something."""
+    cause = result.verdict.cause if isinstance(result.verdict, Inconclusive) else None
+    is_long = result.seconds.explore >= LONG_SEARCH_SECONDS
+    is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
+    if is_excluded or result.trace is not None or not (is_long or cause in ("states", "time", "memory", "interrupted")):
+        return []
+    from quorate.analyses.reduce.opportunity import reducible_properties
+
+    selected, deadline = select_properties(model, options.only or None), None
+    if is_long and cause != "interrupted":
+        deadline = Deadline(result.seconds.explore * DEAD_CELL_TIME_FRACTION, interrupted or (lambda: False))
+    reducible = reducible_properties(ModelBuild(model), selected, deadline)
+    if all(prop.kind == "reachable" for prop in reducible):
+        return []
+    if reducible != selected:
+        options = replace(options, only=tuple(prop.name for prop in reducible if prop.kind != "reachable"))
+    command = shell_command("check", replace(options, reduce=True), _nondefault_parameters(model))
+    return [SuggestedCommand("reduce", command)]
 
 
 def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptions) -> list[SuggestedCommand]:

@@ -70,6 +70,12 @@ class CheckOptions:
         "--no-z3", "Do not use z3 to prove invariants or detect vacuous ones.", default=False, group=ENGINE
     )
     no_symmetry: bool = option("--no-symmetry", "Disable symmetry reduction.", default=False, group=ENGINE)
+    reduce: bool = option(
+        "--reduce",
+        "Search only what each invariant depends on. Assertions outside that part are not checked.",
+        default=False,
+        group=ENGINE,
+    )
     audit: bool = option(
         "--audit", "Cross-check the compiled search against native Python and z3.", default=False, group=ENGINE
     )

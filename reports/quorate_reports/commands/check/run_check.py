@@ -127,6 +127,7 @@ class CheckRunner:
                     resume=options.resume,
                     executor=executor,
                     along=options.along,
+                    reduce=options.reduce,
                     **limits,
                 )
         finally:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any
@@ -71,6 +72,11 @@ def format_baseline(baseline: Mapping[str, BaselineCounts]) -> str:
 
 
 def _format_check(name: str, counts: BaselineCounts) -> Iterator[str]:
+    if counts.is_reduced:
+        # The counts depend on the rules that this version of z3 proves.
+        counts = replace(
+            counts, generated=0, distinct=0, depth=0, terminal=0, cut=0, levels=(), actions={}, coverage={}
+        )
     yield f"name = {_toml_string(name)}"
     yield f"verdict = {_toml_string(counts.verdict)}"
     if counts.property is not None:
@@ -106,6 +112,8 @@ def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str
     # The baseline does not record whether its search was complete, but equal verdicts imply equal stopping points.
     if new.stopped_early or (changes and old.verdict in ("violated", "inconclusive")):
         return tuple(changes)
+    if new.is_reduced:
+        return (*changes, *_diff_properties(old, new))
     changes += [*_diff_properties(old, new), *_diff_actions(old, new), *_diff_states_per_depth(old, new)]
     for name, noun in (("terminal", "terminal state"), ("cut", "pruned step"), ("generated", "generated step")):
         if getattr(old, name) != getattr(new, name):

@@ -18,7 +18,14 @@ from quorate.host.input import is_piped, read_input_text
 from quorate.language.loading.finder import split_spec
 from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.commands.suite import legacy_config
-from quorate_reports.commands.suite.config_schema import LIMITS, PIN_KEYS, as_list, parse_value, reject_ignored_keys
+from quorate_reports.commands.suite.config_schema import (
+    LIMITS,
+    PIN_KEYS,
+    as_list,
+    parse_value,
+    reject_conflicts_with_reduce,
+    reject_ignored_keys,
+)
 
 SUITE_FILENAME = "quorate.toml"
 TOP_LEVEL_KEYS = ("check", "include", "highlight")
@@ -45,6 +52,7 @@ class SuiteEntry:
     sequence: str = ""
     faults: FaultBudgets | None = None
     deadlock: bool = False
+    reduce: bool = False
     limits: Mapping[str, float] = field(default_factory=dict)
     verdict: str | None = None
     violates: str | None = None
@@ -81,7 +89,7 @@ class SuiteEntry:
         file."""
         if self.engine != "check" or not split_spec(self.spec)[0].endswith(".py"):
             return None
-        bare = replace(self, properties=(), deadlock=False)
+        bare = replace(self, properties=(), deadlock=False, reduce=False)
         return bare._command_line(["quorate", "diff", f"{revision}:{self.spec}"], self.spec)
 
     @property
@@ -92,7 +100,8 @@ class SuiteEntry:
         args = [*args, portable_path(model), *(["--faults", str(self.faults)] if self.faults else [])]
         args += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
         args += [part for name in self.properties for part in ("--only", name)]
-        return shell.join_command([*args, *(["--deadlock"] if self.deadlock else [])], syntax)
+        args += [flag for flag, is_set in (("--deadlock", self.deadlock), ("--reduce", self.reduce)) if is_set]
+        return shell.join_command(args, syntax)
 
     @property
     def _relative_spec(self) -> str:
@@ -270,6 +279,7 @@ def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> Suite
         raise UsageError(f"{location}: {modes[0]} and {modes[1]} cannot be combined", hint="split it into two checks")
     mode = modes[0] if is_sequence else settings.get("engine", "check")
     reject_ignored_keys(settings, mode, location)
+    reject_conflicts_with_reduce(settings, location)
     return SuiteEntry(
         model=settings["model"],
         parameters=settings.get("parameters", {}),
@@ -278,6 +288,7 @@ def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> Suite
         sequence=settings[mode] if is_sequence else "",
         faults=settings.get("faults"),
         deadlock=settings.get("deadlock", False),
+        reduce=settings.get("reduce", False),
         limits={name: settings[name] for name in LIMITS if name in settings},
         verdict={"allow": "allowed", "forbid": "forbidden"}[mode] if is_sequence else settings.get("verdict"),
         violates=settings.get("property"),

@@ -44,6 +44,14 @@ def reject_ignored_keys(settings: Mapping[str, Any], mode: str, location: str) -
             )
 
 
+def reject_conflicts_with_reduce(settings: Mapping[str, Any], location: str) -> None:
+    """Raise UsageError if a check with `reduce` asks for deadlocks or state counts, which are not preserved."""
+    for key in ("deadlock", *PIN_KEYS) if settings.get("reduce") else ():
+        if key != "steps" and settings.get(key, False) is not False:
+            message = f"{location}: {key} cannot be combined with reduce, which does not preserve it"
+            raise UsageError(message, hint=f"remove {key} or reduce")
+
+
 def format_parameter(value: Any) -> str:
     """Format a parameter value in command-line syntax. A list becomes a comma-separated sweep."""
     if isinstance(value, list):
@@ -114,6 +122,7 @@ PARSERS: Mapping[str, ValueParser] = {
     "engine": _choice_parser(("check", "prove")),
     "faults": _parse_fault_budgets,
     "deadlock": _parse_bool,
+    "reduce": _parse_bool,
     "verdict": _choice_parser(VERDICTS),
     "property": lambda value, _: normalize_name(value) if isinstance(value, str) else None,
     "size": _choice_parser(SIZES),
@@ -124,9 +133,9 @@ PARSERS: Mapping[str, ValueParser] = {
     **{name: _limit_parser(parse) for name, parse in LIMITS.items()},
 }
 IGNORED_KEYS = {
-    "prove": ("deadlock", "max_states", "max_depth", "max_memory", *PIN_KEYS),
-    "allow": ("deadlock", "properties", "property", *PIN_KEYS),
-    "forbid": ("deadlock", "properties", "property", *PIN_KEYS),
+    "prove": ("deadlock", "reduce", "max_states", "max_depth", "max_memory", *PIN_KEYS),
+    "allow": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
+    "forbid": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
 }
 """The keys that have no effect in each mode other than "check"."""
 VIOLATION_KEYS = ("property", "steps")
@@ -134,6 +143,7 @@ HINTS = {
     "parameters": 'write { servers = 3 }, { servers = [3, 5] } or { servers = "3..5" }',
     "faults": "write { crash = 1 }",
     "deadlock": "write true or false",
+    "reduce": "write true or false",
     "properties": 'write ["agreement"]',
     **dict.fromkeys(LIMITS, "write a number, or a string as on the command line"),
     **dict.fromkeys(PIN_KEYS, "write a non-negative integer"),

@@ -30,7 +30,8 @@ class BaselineCounts:
 
     `actions` maps each action to its counts of enabling states and generated steps, `properties` maps each property to
     its verdict, and `coverage` maps each suspicious condition to a warning such as "never false". If the search
-    `stopped_early` (a flag that is not stored), its counts depend on where it stopped and are not compared.
+    `stopped_early` (a flag that is not stored), its counts depend on where it stopped and are not compared. The
+    counts of a check with `reduce` (a flag that is part of its name) are neither stored nor compared.
     """
 
     verdict: str
@@ -47,6 +48,7 @@ class BaselineCounts:
     properties: Mapping[str, str]
     coverage: Mapping[str, str]
     stopped_early: bool = False
+    is_reduced: bool = False
     labels: Mapping[str, str] = field(default_factory=dict, compare=False)
     """The names that reports use for the steps of database transactions. They are not stored."""
 
@@ -162,7 +164,8 @@ def _run_check(
         deadlock=entry.deadlock,
         interrupted=interrupted,
         on_progress=on_progress,
-        with_digest=entry.with_digest,
+        with_digest=entry.with_digest and not entry.reduce,
+        reduce=entry.reduce,
         **limits,
     )
     highlighted = [item.name for item in result.properties if item.name in entry.highlight]
@@ -283,6 +286,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         properties={item.name: item.verdict.name for item in result.properties},
         coverage=_coverage_warnings(result),
         labels=action_labels(result),
+        is_reduced=bool(result.reductions),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 

@@ -1,0 +1,167 @@
+"""The search for one group of properties: in their slice, and with dead cells swept if the search is large."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from dataclasses import replace
+
+from quorate.analyses.reduce.groups import PropertyGroup
+from quorate.analyses.reduce.replay import FullModelReplayer, NotReproducedError
+from quorate.analyses.reduce.slicing import Slice
+from quorate.codegen.kernel import build_kernel
+from quorate.codegen.packing.codec import StateCodec
+from quorate.codegen.packing.layout import StateLayout
+from quorate.compiler import ir
+from quorate.compiler.build import ModelBuild
+from quorate.data.reasons.coverage_warnings import CoverageWarning
+from quorate.data.reasons.inconclusive import Interrupted, LimitReached
+from quorate.data.reasons.symmetry import SymmetryDisabled
+from quorate.data.results import CheckResult, ReducedSearch, Removed, Seconds
+from quorate.data.verdict import Inconclusive
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.processes import default_workers
+from quorate.language.state import State
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import Exploration, ProgressAnnotator, SearchOptions
+from quorate.search.initial_states import enumerate_initial_states
+from quorate.search.limits import run_until_stopped
+from quorate.search.symmetry.reduction import SymmetryFinder
+from quorate.search.verdicts import CheckResultBuilder
+
+MIN_STATES_TO_SWEEP = 100_000
+"""The size from which a search restarts with dead cells swept. Proving the rules takes seconds."""
+
+
+class GroupSearch:
+    """The searches that decide one group. The time limit counts from `start_time`, a value of `perf_counter`."""
+
+    def __init__(self, build: ModelBuild, group: PropertyGroup, options: SearchOptions, start_time: float) -> None:
+        self.build, self.group, self.options, self.start_time = build, group, options, start_time
+        self.system = build.system(group.properties) if group.slice is None else group.slice.system()
+
+    def run(self) -> CheckResult:
+        """Return the group's result, whose `reductions` has one entry."""
+        try:
+            return self._search_reduced()
+        except NotReproducedError:
+            return self._search_whole(self.options, is_fallback=True)
+
+    def _search_reduced(self) -> CheckResult:
+        limits = self.options.limits
+        trial_limits = replace(limits, max_states=min(MIN_STATES_TO_SWEEP, limits.max_states or MIN_STATES_TO_SWEEP))
+        trial = self._search(self.system, replace(self.options, limits=trial_limits))
+        if not any(verdict.cause in ("states", "memory") for verdict in _inconclusive_verdicts(trial)):
+            return trial
+        # Imported lazily because it loads z3.
+        from quorate.analyses.reduce.dead_cells.sweep import sweep_dead_cells
+
+        time_left = None if limits.max_time is None else self.start_time + limits.max_time - time.perf_counter()
+        initial = next(step.state for step in self.build.model.initial_transitions() if step.state is not None)
+        try:
+            swept = sweep_dead_cells(self.system, initial, Deadline(time_left, self.options.interrupted))
+        except KeyboardInterrupt:
+            return with_stop_reason(trial, Inconclusive(Interrupted()), ("states", "memory"))
+        except DeadlineExceeded:
+            assert limits.max_time is not None
+            return with_stop_reason(trial, Inconclusive(LimitReached("time", limits.max_time)), ("states", "memory"))
+        return self._search(swept.system, self.options, swept.descriptions, swept.swept_variables)
+
+    def _search(
+        self,
+        system: ir.System,
+        options: SearchOptions,
+        rules: tuple[str, ...] = (),
+        swept: frozenset[int] = frozenset(),
+    ) -> CheckResult:
+        model, sliced, cache_dir = self.build.model, self.group.slice, self.build.cache_dir
+        if sliced is None and not rules:
+            return self._search_whole(options)
+        start = time.perf_counter()
+        kernel = build_kernel(system, cache_dir)
+        compile_time = time.perf_counter() - start
+        if sliced is not None:
+            kernel.codec = _ProjectingCodec(sliced, kernel.layout)
+        initial = enumerate_initial_states(
+            model, kernel, options.limits, options.interrupted, model.initial_transitions(), options.on_progress
+        )
+        search = BreadthFirstSearch(
+            kernel,
+            initial.states,
+            initial.dropped,
+            options.limits,
+            keep_going=options.keep_going,
+            threads=default_workers() if options.threads is None else options.threads,
+            symmetry_finder=SymmetryFinder(system, cache_dir, None if options.symmetry else SymmetryDisabled()),
+        )
+        with closing(search):
+            self._attach(search)
+            if initial.stopped is not None:
+                search.insert_initial_states()
+            stopped = initial.stopped or run_until_stopped(search.run)
+            total, compile_time = time.perf_counter() - start, compile_time + search.compile_seconds
+            builder = _ReducedResultBuilder(
+                model, kernel, search, self.group.properties, stopped, initial.cuts, cache_dir
+            )
+            builder.replayer = FullModelReplayer(model, kernel, search, self.group.properties, swept)
+            result = builder.build(Seconds(total, 0.0, compile_time, total - compile_time), deadlock=False)
+        return self._describe(result, Removed() if sliced is None else sliced.removed, rules)
+
+    def _search_whole(self, options: SearchOptions, *, is_fallback: bool = False) -> CheckResult:
+        with Exploration(self.build, self.group.properties, options) as run:
+            self._attach(run.search)
+            return self._describe(run.result(), Removed(), (), is_fallback=is_fallback)
+
+    def _attach(self, search: BreadthFirstSearch) -> None:
+        search.start_time, search.interrupted = self.start_time, self.options.interrupted
+        if self.options.on_progress is not None:
+            search.on_progress = ProgressAnnotator(search, self.options.on_progress, self.build.model)
+
+    def _describe(
+        self, result: CheckResult, removed: Removed, rules: tuple[str, ...], *, is_fallback: bool = False
+    ) -> CheckResult:
+        assert result.symmetry is not None
+        names, states = tuple(prop.name for prop in self.group.properties), result.states
+        is_complete = not states.left_on_queue and not _inconclusive_verdicts(result)
+        entry = ReducedSearch(names, removed, rules, states.distinct, result.symmetry.kept, is_complete, is_fallback)
+        return replace(result, reductions=(entry,))
+
+
+def _inconclusive_verdicts(result: CheckResult) -> list[Inconclusive]:
+    verdicts = (result.verdict, *(prop.verdict for prop in result.properties))
+    return [verdict for verdict in verdicts if isinstance(verdict, Inconclusive)]
+
+
+def with_stop_reason(result: CheckResult, reason: Inconclusive, causes: tuple[str, ...]) -> CheckResult:
+    """Replace the inconclusive verdicts that have one of the `causes` with `reason`."""
+    old = [verdict for verdict in _inconclusive_verdicts(result) if verdict.cause in causes]
+    properties = (replace(prop, verdict=reason) if prop.verdict in old else prop for prop in result.properties)
+    verdict = reason if result.verdict in old else result.verdict
+    return replace(result, verdict=verdict, properties=type(result.properties)(properties))
+
+
+class _ProjectingCodec(StateCodec):
+    """A codec that encodes a state of the full model as its projection onto a slice."""
+
+    def __init__(self, sliced: Slice, layout: StateLayout) -> None:
+        super().__init__(tuple(sliced.variables.items()), layout)
+        self._slice = sliced
+
+    def encode(self, state: State) -> tuple[int, ...]:
+        return super().encode(self._slice.project(state))
+
+
+class _ReducedResultBuilder(CheckResultBuilder):
+    """A result builder that omits coverage, which a reduction does not preserve."""
+
+    _action_coverage = _condition_coverage = _unchanged_variables = ()
+
+    def _coverage_warnings(self) -> Iterator[CoverageWarning]:
+        return iter(())
+
+    def _explain_blocked_actions(self) -> tuple[tuple[str, str], ...]:
+        return ()
+
+    def _vacuity_reason(self) -> None:
+        """Return None: a model is reduced only if it can take a step, even if that step is outside the cone."""
