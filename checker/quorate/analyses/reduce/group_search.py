@@ -32,6 +32,8 @@ from quorate.search.verdicts import CheckResultBuilder
 
 MIN_STATES_TO_SWEEP = 100_000
 """The size from which a search restarts with dead cells swept. Proving the rules takes seconds."""
+MIN_SECONDS = 1e-6
+"""The time limit of a search that starts after the time is up. A limit must be positive."""
 
 
 class GroupSearch:
@@ -44,9 +46,18 @@ class GroupSearch:
     def run(self) -> CheckResult:
         """Return the group's result, whose `reductions` has one entry."""
         try:
-            return self._search_reduced()
+            result = self._search_reduced()
         except NotReproducedError:
-            return self._search_whole(self.options, is_fallback=True)
+            result = self._search_whole(self.options, is_fallback=True)
+        max_time = self.options.limits.max_time
+        if max_time is None:
+            return result
+        return with_stop_reason(result, Inconclusive(LimitReached("time", max_time)), ("time",))
+
+    @property
+    def _time_left(self) -> float | None:
+        max_time = self.options.limits.max_time
+        return None if max_time is None else max(MIN_SECONDS, self.start_time + max_time - time.perf_counter())
 
     def _search_reduced(self) -> CheckResult:
         limits = self.options.limits
@@ -57,10 +68,9 @@ class GroupSearch:
         # Imported lazily because it loads z3.
         from quorate.analyses.reduce.dead_cells.sweep import sweep_dead_cells
 
-        time_left = None if limits.max_time is None else self.start_time + limits.max_time - time.perf_counter()
         initial = next(step.state for step in self.build.model.initial_transitions() if step.state is not None)
         try:
-            swept = sweep_dead_cells(self.system, initial, Deadline(time_left, self.options.interrupted))
+            swept = sweep_dead_cells(self.system, initial, Deadline(self._time_left, self.options.interrupted))
         except KeyboardInterrupt:
             return with_stop_reason(trial, Inconclusive(Interrupted()), ("states", "memory"))
         except DeadlineExceeded:
@@ -114,7 +124,8 @@ class GroupSearch:
             return self._describe(run.result(), Removed(), (), is_fallback=is_fallback)
 
     def _attach(self, search: BreadthFirstSearch) -> None:
-        search.start_time, search.interrupted = self.start_time, self.options.interrupted
+        search.limits = replace(search.limits, max_time=self._time_left)
+        search.interrupted = self.options.interrupted
         if self.options.on_progress is not None:
             search.on_progress = ProgressAnnotator(search, self.options.on_progress, self.build.model)
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from quorate.analyses.reduce.slicing import Slice, slice_system
 from quorate.codegen.packing.layout import occupied_bits
 from quorate.compiler.build import ModelBuild
-from quorate.data.results import Removed
 from quorate.language.properties.base import Property
 
 
@@ -21,23 +21,35 @@ class PropertyGroup:
 
 
 def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[PropertyGroup]:
-    """Group non-temporal properties, starting with the smallest states and ending with the whole model."""
-    by_cone: dict[Removed, list[Property]] = {}
-    sizes: dict[Removed, float] = {Removed(): float("inf")}
-    constant: list[Property] = []
-    for prop in properties:
-        sliced = slice_system(build.system((prop,)))
-        if sliced is None:
-            by_cone.setdefault(Removed(), []).append(prop)
-        elif sliced.variables:
-            by_cone.setdefault(sliced.removed, []).append(prop)
-            sizes[sliced.removed] = sum(map(occupied_bits, sliced.variables.values()))
+    """Group non-temporal properties, starting with the smallest states and ending with the whole model.
+
+    Invariants share a group if their cones are equal. A reachability property, or a property that reads no variable,
+    joins the first group whose cone contains its own.
+    """
+    slices = {prop: slice_system(build.system((prop,))) for prop in properties}
+    constant = [prop for prop, sliced in slices.items() if sliced is not None and not sliced.variables]
+    guests = [prop for prop in properties if prop.kind == "reachable" and prop not in constant] + constant
+    groups: list[PropertyGroup] = []
+    for prop in [prop for prop in properties if prop not in guests] + guests:
+        own = slices[prop]
+        fitting = (
+            group for group in groups if _contains(group.slice, own) and (prop in guests or _contains(own, group.slice))
+        )
+        if (host := next(fitting, None)) is not None:
+            groups[groups.index(host)] = PropertyGroup((*host.properties, prop), host.slice)
         else:
-            constant.append(prop)
-    if not by_cone:
-        return [PropertyGroup(tuple(properties), None)]
-    members = [by_cone[removed] for removed in sorted(by_cone, key=sizes.__getitem__)]
-    # A property that reads no variable fits into any cone.
-    members[0] += constant
-    ordered = (tuple(prop for prop in properties if prop in group) for group in members)
-    return [PropertyGroup(group, slice_system(build.system(group))) for group in ordered]
+            groups.append(PropertyGroup((prop,), None if prop in constant else own))
+            groups.sort(key=lambda group: _state_bits(group.slice))
+    members = [tuple(prop for prop in properties if prop in group.properties) for group in groups]
+    return [
+        PropertyGroup(props, group.slice and slice_system(build.system(props)))
+        for group, props in zip(groups, members, strict=True)
+    ] or [PropertyGroup((), None)]
+
+
+def _contains(outer: Slice | None, inner: Slice | None) -> bool:
+    return outer is None or (inner is not None and outer.contains(inner))
+
+
+def _state_bits(sliced: Slice | None) -> float:
+    return math.inf if sliced is None else sum(map(occupied_bits, sliced.variables.values()))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from quorate.analyses.reduce.cone import Cone, UnknownTargetError, message_types, record_types
+from quorate.analyses.reduce.cone import Cone, FieldKey, UnknownTargetError, message_types, record_types
 from quorate.analyses.reduce.supported import can_slice
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import map_children
@@ -51,6 +51,16 @@ class Slice:
         kept = (cone.system.variables[index] for index in self._indices)
         self.variables = {name: self._slice_type(kind) for name, kind in kept}
         self.removed = self._list_removed()
+
+    def contains(self, other: Slice) -> bool:
+        """Return True if this slice keeps every part of the state that another slice of the same model keeps."""
+        return self._cone.places >= other._cone.places and self._stored_fields >= other._stored_fields
+
+    @property
+    def _stored_fields(self) -> set[FieldKey]:
+        """The kept fields that distinguish states, unlike those of local values and those with a single value."""
+        records = (record for kind in self.variables.values() for record in record_types(kind))
+        return {(r.name, name) for r in records for name, kind in r.fields.items() if kind.cardinality > 1}
 
     def system(self) -> ir.System:
         """Return the sliced system, with renumbered variables and without the removed fields in its types."""
