@@ -17,6 +17,7 @@ from quorate.data.reasons.parameterized import ConsecutionUnproved, InitiationUn
 from quorate.data.reasons.unproved import (
     BaseCaseFails,
     DependsOnUnproved,
+    NoTimeLeft,
     NotInductive,
     OtherStepNotInductive,
     QuerySkipped,
@@ -149,7 +150,7 @@ class Prover:
             if answer.status == "yes" or query.goal in self.gaps:
                 continue
             name, action = self.properties[query.goal].name, self.action_names[query.action]
-            if lost[query]:
+            if lost[query] and not isinstance(answer.why, NoTimeLeft):
                 self.gaps[query.goal] = LemmaUnproved(name, action, lost[query])
             else:
                 self.gaps[query.goal] = ConsecutionUnproved(name, action, answer.why or NotInductive(action))

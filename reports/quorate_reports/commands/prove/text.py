@@ -181,6 +181,8 @@ def _write_gaps(page: TextPage, title: str, gaps: Sequence[ProofGap]) -> None:
     if len(causes) > MAX_FAILURES:
         page.line((f"and {len(causes) - MAX_FAILURES} more, which `--format json` lists", DIM), indent=2)
     if dependents := [printable(gap.property) for gap in gaps if isinstance(gap, LemmaUnproved)]:
+        if len(dependents) > MAX_FAILURES + 1:
+            dependents[MAX_FAILURES:] = [f"{len(dependents) - MAX_FAILURES} more"]
         page.line((f"unproved as a consequence: {join_names(dependents)}", DIM), indent=2, hang=2)
 
 
