@@ -10,7 +10,7 @@ from typing import Any
 import z3
 
 from quorate.host.deadline import Deadline
-from quorate.smt.terms import BoolTerm, to_z3_bool
+from quorate.smt.terms import BoolTerm, and_, to_z3_bool
 
 EVALUATION_COST = 100
 """The charge for encoding one IR expression, which takes about as long as this many resource units."""
@@ -23,11 +23,20 @@ class NoAnswerError(Exception):
 
 
 class SolverBudget:
-    """A source of z3 solvers whose queries, and the encoding of their formulas, share a budget."""
+    """The resource units that remain for z3's queries and for the encoding of their formulas.
+
+    The queries run in a `context` of their own, because z3's heuristics depend on the terms that a context has seen.
+    """
 
     def __init__(self, units: int, deadline: Deadline) -> None:
         self.remaining, self._deadline = units, deadline
+        self.context = z3.Context()
         self._floor = 0
+
+    @property
+    def available(self) -> int:
+        """The units that remain of the current share."""
+        return self.remaining - self._floor
 
     @contextmanager
     def share(self, units: int) -> Iterator[None]:
@@ -35,42 +44,56 @@ class SolverBudget:
         self._floor = max(0, self.remaining - units)
         try:
             # The encoder polls the active deadline once per expression.
-            with Deadline(interrupted=lambda: self._spend(EVALUATION_COST)).activate():
+            with Deadline(interrupted=self._charge_evaluation).activate():
                 yield
         finally:
             self._floor = 0
 
-    def _spend(self, units: int) -> bool:
+    def spend(self, units: int) -> None:
+        """Raise NoAnswerError if the charge uses up the current share, and whatever the deadline raises."""
         self._deadline.check()
         self.remaining -= units
-        if self.remaining <= self._floor:
+        if self.available <= 0:
             raise NoAnswerError
+
+    def _charge_evaluation(self) -> bool:
+        self.spend(EVALUATION_COST)
         return False
 
-    @staticmethod
-    def solver(*facts: BoolTerm) -> Any:
-        solver = z3.SolverFor("QF_BV")
-        solver.add(*map(to_z3_bool, facts))
-        return solver
 
-    def is_satisfiable(self, solver: Any, *assumptions: Any) -> bool:
+class BudgetedSolver:
+    """An incremental z3 solver whose queries are charged to a budget."""
+
+    def __init__(self, budget: SolverBudget, *facts: BoolTerm) -> None:
+        self._budget, self._solver = budget, z3.SolverFor("QF_BV", ctx=budget.context)
+        self.add(*facts)
+
+    def add(self, *facts: BoolTerm) -> None:
+        self._solver.add(self._translate(and_(*facts)))
+
+    def is_satisfiable(self, *assumptions: BoolTerm) -> bool:
         """Decide a query. Raise NoAnswerError if z3 does not, and whatever the deadline raises."""
-        self._spend(QUERY_COST)
-        solver.set("rlimit", self.remaining - self._floor)
-        before = _resource_count(solver)
-        status = solver.check(*assumptions)
-        self.remaining -= (_resource_count(solver) - before) % 2**32  # z3 reports the count modulo 2**32
+        self._budget.spend(QUERY_COST)
+        self._solver.set("rlimit", self._budget.available)
+        before = self._resource_count()
+        status = self._solver.check(*map(self._translate, assumptions))
+        if status == z3.unknown and self._solver.reason_unknown() == "interrupted from keyboard":
+            signal.raise_signal(signal.SIGINT)  # z3 swallowed the signal
+        self._budget.spend(self._resource_count() - before)
         if status == z3.unknown:
-            if solver.reason_unknown() == "interrupted from keyboard":
-                signal.raise_signal(signal.SIGINT)  # z3 swallowed the signal
-            self._deadline.check()
             raise NoAnswerError
         return bool(status == z3.sat)
 
+    def value(self, word: Any) -> int:
+        """Return the unsigned value of a bit-vector in the last solution."""
+        return int(self._solver.model().eval(self._translate(word), model_completion=True).as_long())
 
-def _resource_count(solver: Any) -> int:
-    """Return the resource units that all solvers of the process have used."""
-    try:
-        return int(solver.statistics().get_key_value("rlimit count"))
-    except z3.Z3Exception:  # z3 omits a count of zero
-        return 0
+    def _translate(self, term: Any) -> Any:
+        return to_z3_bool(term).translate(self._budget.context)
+
+    def _resource_count(self) -> int:
+        """Return the resource units that all solvers of the context have used."""
+        try:
+            return int(self._solver.statistics().get_key_value("rlimit count"))
+        except z3.Z3Exception:  # z3 omits a count of zero
+            return 0

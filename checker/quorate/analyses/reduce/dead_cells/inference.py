@@ -13,6 +13,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.reduce.dead_cells.atoms import collect_atoms, free_slots
+from quorate.analyses.reduce.dead_cells.budget import BudgetedSolver
 from quorate.analyses.reduce.dead_cells.candidates import BOOL
 from quorate.analyses.reduce.dead_cells.places import places_read
 from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, renumber_slots
@@ -39,7 +40,7 @@ class _CounterexampleSearch:
     the first `known` live valuations. The chain ends in `tail`, which a query assumes to be false.
     """
 
-    solver: Any
+    solver: BudgetedSolver
     after: Any
     tail: Any
     known: int = 0
@@ -63,7 +64,7 @@ class _Inference:
         self.queries: dict[int | None, _CounterexampleSearch] = {}
 
     def run(self) -> Rule | None:
-        dead = self.budget.solver(self.background)
+        dead = BudgetedSolver(self.budget, self.background)
         parts = self.pair.affected_parts(places_read(self.pair.system, tuple(self.atoms)))
         previous = -1
         while previous != len(self.live):
@@ -72,7 +73,7 @@ class _Inference:
                 while (valuation := self._find_live_valuation(part)) is not None:
                     self.live.append(valuation)
                     dead.add(*(word != valuation for word in self.valuations))
-                if not self.budget.is_satisfiable(dead):
+                if not dead.is_satisfiable():
                     return None
         condition = self._cover(dead)
         if self.receiver is not None and self.receiver.slot in free_slots(condition):
@@ -116,7 +117,7 @@ class _Inference:
             observed = and_(observed, *(encoder_for(self.receiver.type).equal(self.node, node) for node in nodes[:1]))
         after, definition = self._valuation(effect.after, self.node, "after")
         revived = z3.Bool("revived")
-        solver = self.budget.solver(self.background, definition, or_(observed, and_(effect.persists, revived)))
+        solver = BudgetedSolver(self.budget, self.background, definition, or_(observed, and_(effect.persists, revived)))
         return _CounterexampleSearch(solver, after, revived)
 
     def _find_live_valuation(self, part: int | None) -> int | None:
@@ -131,12 +132,10 @@ class _Inference:
             query.tail = tail
         return self._solve(query.solver, z3.Not(query.tail))
 
-    def _solve(self, solver: Any, *assumptions: Any) -> int | None:
-        if not self.budget.is_satisfiable(solver, *assumptions):
-            return None
-        return int(solver.model().eval(self.valuations[0], model_completion=True).as_long())
+    def _solve(self, solver: BudgetedSolver, *assumptions: Any) -> int | None:
+        return solver.value(self.valuations[0]) if solver.is_satisfiable(*assumptions) else None
 
-    def _cover(self, dead: Any) -> ir.Expr:
+    def _cover(self, dead: BudgetedSolver) -> ir.Expr:
         """Return a disjunction of conjunctions that holds for every solution of `dead`, and for no live valuation."""
         cubes = []
         while (valuation := self._solve(dead)) is not None:
@@ -147,7 +146,21 @@ class _Inference:
                     mask = smaller
             cubes.append((mask.bit_count(), mask, valuation & mask))
             dead.add(self.valuations[0] & mask != valuation & mask)
-        return _join("or", [self._conjunction(mask, valuation) for _, mask, valuation in sorted(cubes)])
+        needed = self._without_redundant([(mask, valuation) for _, mask, valuation in sorted(cubes)])
+        return _join("or", [self._conjunction(*cube) for cube in needed])
+
+    def _without_redundant(self, cubes: list[tuple[int, int]]) -> list[tuple[int, int]]:
+        """Drop each (mask, valuation) cube that the others imply, starting with the last."""
+        if len(cubes) == 1:
+            return cubes
+        solver, holds = BudgetedSolver(self.budget, self.background), {}
+        for position, (mask, valuation) in enumerate(cubes):
+            holds[mask, valuation] = z3.Bool(f"cube{position}")
+            solver.add(holds[mask, valuation] == (self.valuations[0] & mask == valuation))
+        for cube in reversed(cubes):
+            if not solver.is_satisfiable(*(term if other == cube else z3.Not(term) for other, term in holds.items())):
+                del holds[cube]
+        return list(holds)
 
     def _conjunction(self, mask: int, valuation: int) -> ir.Expr:
         atoms = [(atom, valuation >> bit & 1) for bit, atom in enumerate(self.atoms) if mask >> bit & 1]

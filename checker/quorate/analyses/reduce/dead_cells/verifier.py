@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from quorate.analyses.reduce.dead_cells.budget import SolverBudget
+from quorate.analyses.reduce.dead_cells.budget import BudgetedSolver, SolverBudget
 from quorate.analyses.reduce.dead_cells.places import Place, places_read, places_written
 from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, sweep_statement
 from quorate.compiler import ir
@@ -61,7 +61,7 @@ class SymbolicSystem:
         return executor.evaluate(expression), _any_fault(executor.faults)
 
     def is_possible(self, *facts: BoolTerm) -> bool:
-        return and_(*facts) is not False and self.budget.is_satisfiable(self.budget.solver(*facts))
+        return and_(*facts) is not False and BudgetedSolver(self.budget, *facts).is_satisfiable()
 
 
 @dataclass(frozen=True)
