@@ -12,6 +12,7 @@ from quorate.compiler.ir_walk import write_set
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
+from quorate.language.history.effects import reads_history
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
@@ -95,6 +96,11 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
             yield Diagnostic("Q609", problem, replaced, "rename or remove one of them")
     # Deduplicate, because classes in one module share its top-level assignments.
     yield from dict.fromkeys(error for owner in user_classes(type(model)) for error in boolean_operator_errors(owner))
+    for action in model.actions:
+        # Only CPython runs these filters, so the lowering does not see them.
+        if reads_history(type(model), [action.fair_filter]):
+            problem = f"the fairness of {action.name} depends on a history variable"
+            yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
     seen: dict[str, Property] = {}
     for prop in (*model.model_properties(), *model.constraints()):
         if prop.name in seen:

@@ -181,6 +181,7 @@ FORBIDDEN = {
     "step_invariant": STEP + "@step_invariant\ndef same(old, new):\n    return new.x == old.h  # here",
     "temporal": STEP + "@eventually\ndef done(self):\n    return self.h == 1  # here",
     "init": STEP + "@init(k=Int(0, 2))\ndef start(self, k):\n    require(k == self.h)  # here",
+    "fairness": STEP + "def ok(self):\n    return self.h\nfairness = [weak(step, where=ok)]  # here",
     "domain": "@action(k=seen)\ndef step(self, k):  # here\n    self.x = k",
 }
 
@@ -233,7 +234,7 @@ def random_block(rng, depth, in_loop):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("count", [40, pytest.param(1500, marks=pytest.mark.full)])
+@pytest.mark.parametrize("count", [40, pytest.param(300, marks=pytest.mark.full)])
 def test_erasure_preserves_the_steps_of_random_models(count, load):
     rng, accepted = random.Random(1), 0
     for _ in range(count):

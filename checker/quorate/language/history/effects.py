@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import enum
+from collections.abc import Iterable
 from types import FunctionType
 from typing import Any
 
@@ -52,12 +53,12 @@ def history_variables(model: Any) -> set[str]:
     return {name for name, declared in model._declarations(Declaration).items() if declared._is_history}
 
 
-def reads_history(model: Any, prop: Property) -> bool:
-    """Return True if a property of a model class, or a function that it calls, mentions a history variable."""
+def reads_history(model: Any, roots: Iterable[Any]) -> bool:
+    """Return True if one of the functions `roots`, or a function that it calls, mentions a model class's history."""
     if not model._has_history:
         return False
     analysis, history = EffectAnalysis(model), history_variables(model)
-    functions = [function for function in prop.functions if isinstance(function, FunctionType)]
+    functions = [function for function in roots if isinstance(function, FunctionType)]
     for function in functions:  # the list grows
         tree = function_tree(function)
         for node in () if tree is None else ast.walk(tree):

@@ -42,7 +42,7 @@ def usable_lemmas(model: Model) -> tuple[Property, ...]:
         return model.model_lemmas()
     from quorate.language.history.effects import reads_history
 
-    return tuple(lemma for lemma in model.model_lemmas() if not reads_history(type(model), lemma))
+    return tuple(lemma for lemma in model.model_lemmas() if not reads_history(type(model), lemma.functions))
 
 
 def with_selected_lemmas(model: Model, names: Sequence[str] | None) -> Model:
