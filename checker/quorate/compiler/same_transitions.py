@@ -45,10 +45,10 @@ def _parts(model: Model) -> Iterator[tuple[str, Any]]:
         ("the constraint", system, system.constraints),
     ):
         for name in dict.fromkeys(node.name for node in nodes):
-            yield f"{label} {name}", [_Canonicalizer(owner).form(node) for node in nodes if node.name == name]
+            yield f"{label} {name}", [_NormalForm(owner).form(node) for node in nodes if node.name == name]
 
 
-class _Canonicalizer:
+class _NormalForm:
     """A translator of one action or constraint into nested tuples that do not depend on numbering or inlining."""
 
     def __init__(self, system: ir.System) -> None:

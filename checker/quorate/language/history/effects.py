@@ -21,7 +21,7 @@ from quorate.language.transform.generated_functions import generated_tree
 STEP_FUNCTIONS = (require, within, title, record_title, record_sql)
 
 
-class Effect(enum.Flag):
+class StepEffect(enum.Flag):
     """The effects of code: it updates history, or it affects the ordinary step with a write, a guard or an assert."""
 
     NONE = 0
@@ -77,41 +77,41 @@ class EffectAnalysis:
         self.variables: dict[str, Declaration] = {
             name: declared for name, declared in model._declarations(Declaration).items() if declared.is_variable
         }
-        self._effects: dict[FunctionType, Effect] = {}
+        self._effects: dict[FunctionType, StepEffect] = {}
 
-    def of_function(self, function: FunctionType) -> Effect:
+    def of_function(self, function: FunctionType) -> StepEffect:
         if function not in self._effects:
             # The placeholder ends recursion. An override that calls `super()` reaches itself by name.
-            self._effects[function] = Effect.NONE
+            self._effects[function] = StepEffect.NONE
             tree = function_tree(function)
             for statement in [] if tree is None else tree.body:
                 self._effects[function] |= self.of_node(statement, function)
         return self._effects[function]
 
-    def of_node(self, root: ast.AST, function: FunctionType) -> Effect:
+    def of_node(self, root: ast.AST, function: FunctionType) -> StepEffect:
         """Return the effects of a statement or expression in `function`."""
-        effect = Effect.NONE
+        effect = StepEffect.NONE
         for node in ast.walk(root):
             match node:
                 case ast.Assert():
-                    effect |= Effect.ORDINARY
+                    effect |= StepEffect.ORDINARY
                 case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
-                    effect |= self._of_write(node) or Effect.ORDINARY
+                    effect |= self._of_write(node) or StepEffect.ORDINARY
                 case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
                     effect |= self._of_write(owner)
             if isinstance(node, ast.Call):
                 for callee in self.callees(node.func, function):
-                    effect |= Effect.ORDINARY if callee in STEP_FUNCTIONS else self.of_function(callee)
+                    effect |= StepEffect.ORDINARY if callee in STEP_FUNCTIONS else self.of_function(callee)
         return effect
 
-    def _of_write(self, target: ast.expr) -> Effect:
+    def _of_write(self, target: ast.expr) -> StepEffect:
         """Return the effect of modifying `target`, which is none unless it is a part of a state variable."""
         match target:
             case ast.Attribute(ast.Name(), name) if name in self.variables:
-                return Effect.HISTORY if self.variables[name]._is_history else Effect.ORDINARY
+                return StepEffect.HISTORY if self.variables[name]._is_history else StepEffect.ORDINARY
             case ast.Attribute(inner) | ast.Subscript(inner):
                 return self._of_write(inner)
-        return Effect.NONE
+        return StepEffect.NONE
 
     def callees(self, callee: ast.expr, caller: FunctionType) -> list[FunctionType]:
         """Return the functions that a call may run: a global, or any definition of a method with that name."""

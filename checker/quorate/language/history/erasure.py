@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import Any
 
-from quorate.language.history.effects import Effect, EffectAnalysis, function_tree, method_function
+from quorate.language.history.effects import EffectAnalysis, StepEffect, function_tree, method_function
 from quorate.language.transform.generated_functions import generated_tree, is_generated, replace_body
 
 FLAG = "_keeps_history"
@@ -41,14 +41,14 @@ def wrap_history_updates(model: Any) -> None:
     effects = EffectAnalysis(model)
     for member in vars(model).values():
         function = method_function(member)
-        if function is None or Effect.HISTORY not in effects.of_function(function):
+        if function is None or StepEffect.HISTORY not in effects.of_function(function):
             continue
         tree = function_tree(function)
         assert tree is not None
         parameters = [*tree.args.posonlyargs, *tree.args.args]
         if isinstance(member, staticmethod) or not parameters or any(map(is_history_block, ast.walk(tree))):
             continue
-        slicer = _Slicer(effects, function, parameters[0].arg)
+        slicer = _HistorySlicer(effects, function, parameters[0].arg)
         docstring = tree.body[: ast.get_docstring(tree) is not None]
         body, _ = slicer.block(tree.body[len(docstring) :], _Context(idle_jumps=(ast.Return,)))
         rewritten = copy.copy(tree)
@@ -73,7 +73,7 @@ _Sliced = list[tuple[ast.stmt, bool]]
 """Statements, each with True if the ordinary step needs it."""
 
 
-class _Slicer:
+class _HistorySlicer:
     """A backward slice of one method with respect to its ordinary effects and its result."""
 
     def __init__(self, effects: EffectAnalysis, function: FunctionType, model_name: str) -> None:
@@ -118,7 +118,7 @@ class _Slicer:
                 pass  # a marker that the search reports
             case ast.Pass() | ast.Expr(ast.Constant()):
                 return None
-            case ast.Expr() if self.effects.of_node(node, self.function) == Effect.HISTORY:
+            case ast.Expr() if self.effects.of_node(node, self.function) == StepEffect.HISTORY:
                 if not self._is_needed(node, after):
                     return None
             case ast.Assign() | ast.AnnAssign(value=ast.expr()) | ast.AugAssign():
@@ -130,7 +130,7 @@ class _Slicer:
         return node, after.live | _names(node, ast.Load)
 
     def _is_needed(self, node: ast.AST, after: _Context) -> bool:
-        has_effect = Effect.ORDINARY in self.effects.of_node(node, self.function)
+        has_effect = StepEffect.ORDINARY in self.effects.of_node(node, self.function)
         return has_effect or not after.live.isdisjoint(_names(node, ast.Store))
 
     def _branches(
