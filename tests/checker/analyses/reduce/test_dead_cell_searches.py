@@ -5,6 +5,8 @@ from dataclasses import replace
 
 import pytest
 
+from quorate import check
+from quorate.analyses.reduce import group_search
 from quorate.analyses.reduce.dead_cells.atoms import collect_atoms, free_slots
 from quorate.analyses.reduce.dead_cells.budget import SolverBudget
 from quorate.analyses.reduce.dead_cells.candidates import BOOL, candidate_rules
@@ -140,12 +142,23 @@ def seeds(quick, total):
     return [pytest.param(seed, marks=pytest.mark.slow if seed < quick else pytest.mark.full) for seed in range(total)]
 
 
-@pytest.mark.parametrize("seed", seeds(4, 100))
+@pytest.mark.parametrize("seed", seeds(3, 100))
 def test_inferred_rules_preserve_the_findings_in_random_models(seed, tmp_path):
     model = random_model(seed, tmp_path)
     system = compile_model(model)
     swept = sweep_dead_cells(system, model.initial_states()[0])
     assert search(model, swept.system)[0] == search(model, system)[0], swept.descriptions
+
+
+@pytest.mark.parametrize("seed", seeds(1, 20))
+def test_counterexamples_of_swept_slices_replay_in_the_full_model(seed, tmp_path, monkeypatch):
+    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+    model = random_model(1 + seed, tmp_path)
+    full, reduced = (check(model, properties=["low"], reduce=reduce) for reduce in (False, True))
+    if full.trace is not None and full.trace.fault is not None:
+        pytest.skip("a slice need not find a runtime error outside its cone")
+    assert not reduced.reductions[0].is_fallback
+    assert len(reduced.trace or ()) == len(full.trace or ())
 
 
 @pytest.mark.parametrize("seed", seeds(1, 40))
