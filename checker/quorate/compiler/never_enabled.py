@@ -23,14 +23,14 @@ def unsatisfiable_guards(model: Model, action: ir.ActionIR) -> Iterator[ir.Guard
     return (
         guard
         for guard in _leading_guards(action.body)
-        if guard.kind == "require" and _static_truth(guard.condition, parametric) is False
+        if guard.kind == "require" and static_truth(guard.condition, parametric) is False
     )
 
 
 def is_disabled_by_constant(model: Model, action: ir.ActionIR) -> bool:
     """Return whether a constant, such as a parameter, disables an action."""
     return not any(unsatisfiable_guards(model, action)) and any(
-        _static_truth(guard.condition, None) is False for guard in _leading_guards(action.body)
+        static_truth(guard.condition, None) is False for guard in _leading_guards(action.body)
     )
 
 
@@ -71,7 +71,7 @@ def _leading_guards(body: tuple[ir.Statement, ...]) -> Iterator[ir.Guard]:
                 return
 
 
-def _static_truth(condition: ir.Expr, parametric: frozenset[int] | None) -> bool | None:
+def static_truth(condition: ir.Expr, parametric: frozenset[int] | None) -> bool | None:
     """Return a condition's value if it is provably the same in every state, or else None.
 
     If `parametric` is None, assume the current parameter values. Otherwise treat constants, and the ranges of the
@@ -81,13 +81,13 @@ def _static_truth(condition: ir.Expr, parametric: frozenset[int] | None) -> bool
         case ir.Const(_, bool(value)):
             return value if parametric is None else None
         case ir.Lazy(_, operator, parts):
-            truths = [_static_truth(part, parametric) for part in parts]
+            truths = [static_truth(part, parametric) for part in parts]
             decisive = operator == "or"
             if decisive in truths:
                 return decisive
             return None if None in truths else not decisive
         case ir.Operate(_, "not", (inner,)):
-            truth = _static_truth(inner, parametric)
+            truth = static_truth(inner, parametric)
             return None if truth is None else not truth
         case ir.Operate(_, "eq", (ir.Const(left_type, left), ir.Const(right_type, right))) if left_type == right_type:
             return left == right if parametric is None else None

@@ -206,12 +206,14 @@ class Symmetry:
     """The outcome of symmetry reduction in a search.
 
     `nodes` names the node types that were treated as interchangeable, and `kept` counts the orbit representatives. If
-    symmetry reduction was not used, `reason` explains why.
+    symmetry reduction was not used, `reason` explains why. `full_graph` lists the temporal properties that needed a
+    second search without the reduction.
     """
 
     nodes: tuple[str, ...]
     kept: int
     why_not: NoSymmetryReason | None = None
+    full_graph: tuple[symmetry.FullGraphUse, ...] = ()
 
     @property
     def reason(self) -> str | None:

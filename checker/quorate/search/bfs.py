@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import ctypes
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING
@@ -215,7 +215,11 @@ class BreadthFirstSearch:
         ids = [state_id]
         while (parent := self.store.parent(ids[-1])) != NO_PARENT:
             ids.append(parent)
-        path = [self.store.state(i) for i in reversed(ids)]
+        return self.concrete_path(reversed(ids))
+
+    def concrete_path(self, ids: Iterable[int]) -> list[tuple[int, ...]]:
+        """Return the packed states of an execution that passes through these stored states, or symmetric ones."""
+        path = [self.store.state(i) for i in ids]
         if self.canonicalizer is None:
             return path
         return concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)

@@ -87,7 +87,9 @@ class Exploration:
             why_not = SymmetryDisabled()
         elif self.options.audit:
             why_not = AuditNeedsAllStates()
-        return SymmetryFinder(self.kernel.system, self.cache_dir, why_not)
+        # Digests and stored searches identify a state by the node types as declared.
+        keeps_order = self.options.with_digest or self.options.store is not None
+        return SymmetryFinder(self.kernel.system, self.cache_dir, why_not, keeps_order=keeps_order)
 
     def __enter__(self) -> Self:
         return self

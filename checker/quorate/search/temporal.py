@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 
+from quorate.compiler import ir
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory, StoppedAtViolation
+from quorate.data.reasons.symmetry import FullGraphCause, FullGraphUse
 from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import Cut, Holds, Inconclusive, Verdict
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.refinement import Refinement
+from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import StopAtLimit, run_until_stopped
 from quorate.search.results import ExploredSpace
@@ -22,27 +27,46 @@ def can_check_temporal(search: ExploredSpace) -> bool:
 
 
 class TemporalChecker:
-    """A checker of temporal properties that searches again without symmetry reduction if it needs the full graph."""
+    """A checker of temporal properties. After a search with symmetry reduction it uses the quotient graph where it
+    can, and searches again without the reduction for the remaining properties."""
 
     def __init__(
         self, model: Model, temporal: tuple[Property, ...], cuts: tuple[Cut, ...], cache_dir: Path | None
     ) -> None:
         self.model, self.temporal, self.cuts, self.cache_dir = model, temporal, cuts, cache_dir
         self.results: dict[int, PropertyResult] = {}
+        self.unreduced: dict[int, FullGraphCause] = {}
+        """The properties that the quotient graph of a reduced search cannot decide."""
         self.peak_bytes = 0
 
     def check(self, search: BreadthFirstSearch, stopped: Inconclusive | None) -> list[PropertyResult]:
         """Return the result of each property. `stopped` is the reason why the search ended early, or None."""
         self.peak_bytes = search.memory_bytes
-        if search.canonicalizer is None:
-            self._check_on_graph(search, stopped)
-        else:
+        if search.canonicalizer is not None:
+            assert search.symmetry_finder is not None
+            self._find_asymmetric_properties(search.symmetry_finder.system, search.canonicalizer.nodes)
+        self._check_on_graph(search, stopped, [index for index in self._undecided if index not in self.unreduced])
+        if self._undecided:
             self._check_on_full_graph(search)
         return [self.results[index] for index in range(len(self.temporal))]
 
     @property
     def _undecided(self) -> list[int]:
         return [index for index in range(len(self.temporal)) if index not in self.results]
+
+    @property
+    def full_graph_uses(self) -> tuple[FullGraphUse, ...]:
+        return tuple(FullGraphUse(self.temporal[index].name, cause) for index, cause in sorted(self.unreduced.items()))
+
+    def _find_asymmetric_properties(self, system: ir.System, nodes: tuple[NodeType, ...]) -> None:
+        from quorate.search.symmetry.static_check import find_asymmetries
+
+        for index, (prop, compiled) in enumerate(zip(self.temporal, system.temporal, strict=True)):
+            breaks = find_asymmetries(replace(system, actions=(), constraints=(), properties=compiled.conditions))
+            if isinstance(prop, Refinement):
+                self.unreduced[index] = "refinement"
+            elif any(breaks[node] for node in nodes):
+                self.unreduced[index] = "property"
 
     def _check_on_full_graph(self, reduced: BreadthFirstSearch) -> None:
         with closing(reduced.without_symmetry()) as search:
@@ -51,32 +75,41 @@ class TemporalChecker:
             if stopped is None and not search.is_fully_expanded:
                 stopped = Inconclusive(StoppedAtViolation())
             if stopped is None or can_check_temporal(search):
-                self._check_on_graph(search, stopped)
+                self._check_on_graph(search, stopped, self._undecided)
             else:
-                self._give_up(stopped)
+                self._give_up(stopped, self._undecided)
 
-    def _check_on_graph(self, search: BreadthFirstSearch, stopped: Inconclusive | None) -> None:
+    def _check_on_graph(self, search: BreadthFirstSearch, stopped: Inconclusive | None, indices: list[int]) -> None:
+        if not indices:
+            return
         # Imported lazily because loading NumPy takes longer than a small check.
+        from quorate.search.liveness.edge_permutations import NeedsFullGraph
         from quorate.search.liveness.liveness import LivenessChecker
 
         try:
             liveness = LivenessChecker(self.model, search, self.temporal, self.cuts, stopped, self.cache_dir)
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)
-            for index in self._undecided:
-                prop, (verdict, fairness) = self.temporal[index], liveness.check_property(index)
-                note = self._cutoff_note(verdict, stopped)
+            for index in indices:
+                try:
+                    verdict, fairness = liveness.check_property(index)
+                except NeedsFullGraph as error:
+                    self.unreduced[index] = error.cause
+                    continue
+                prop, note = self.temporal[index], self._cutoff_note(verdict, stopped)
                 self.results[index] = PropertyResult(prop.name, prop.kind, verdict, prop.doc, note, fairness=fairness)
+        except NeedsFullGraph as error:
+            self.unreduced.update(dict.fromkeys(indices, error.cause))
         except StopAtLimit as stop:
-            self._give_up(Inconclusive(stop.why))
+            self._give_up(Inconclusive(stop.why), indices)
         except KeyboardInterrupt:
-            self._give_up(Inconclusive(Interrupted()))
+            self._give_up(Inconclusive(Interrupted()), self._undecided)
         except MemoryError:
-            self._give_up(Inconclusive(OutOfMemory(for_graph=True)))
+            self._give_up(Inconclusive(OutOfMemory(for_graph=True)), indices)
 
-    def _give_up(self, verdict: Inconclusive) -> None:
-        for index in self._undecided:
+    def _give_up(self, verdict: Inconclusive, indices: list[int]) -> None:
+        for index in indices:
             prop = self.temporal[index]
-            self.results[index] = PropertyResult(prop.name, prop.kind, verdict, prop.doc)
+            self.results.setdefault(index, PropertyResult(prop.name, prop.kind, verdict, prop.doc))
 
     def _cutoff_note(self, verdict: Verdict, stopped: Inconclusive | None) -> HoldsBeforeCutoff | None:
         """Return a note if a temporal property holds unconditionally although the search was pruned or stopped."""

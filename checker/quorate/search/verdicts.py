@@ -21,6 +21,7 @@ from quorate.data.reasons.inconclusive import (
     NumberTooLarge,
     StoppedAtViolation,
 )
+from quorate.data.reasons.symmetry import FullGraphUse
 from quorate.data.reasons.vacuous import (
     NeverReached,
     NoEnabledStep,
@@ -88,6 +89,7 @@ class CheckResultBuilder:
         self.cuts = collect_cuts(model, kernel, search, initial_cuts)
         self.ended_early = stopped is not None
         self.liveness_seconds, self.graph_bytes = 0.0, 0
+        self.full_graph_uses: tuple[FullGraphUse, ...] = ()
         self._handle_overflow()
         if self.stopped is None and not search.is_fully_expanded:
             self.stopped = Inconclusive(StoppedAtViolation())
@@ -124,7 +126,7 @@ class CheckResultBuilder:
             unchanged=self._unchanged_variables,
             blocked=() if any(stats.generated) or self.ended_early else self._explain_blocked_actions(),
             levels=levels,
-            symmetry=search.symmetry,
+            symmetry=search.symmetry and replace(search.symmetry, full_graph=self.full_graph_uses),
             failing=self.model._failing,
             uncaught_errors=self._uncaught_errors(),
         )
@@ -297,6 +299,7 @@ class CheckResultBuilder:
         assert isinstance(self.search, BreadthFirstSearch), "liveness checking needs an in-memory search"
         checker = TemporalChecker(self.model, self.temporal, self.cuts, self.cache_dir)
         results = checker.check(self.search, self.stopped)
+        self.full_graph_uses = checker.full_graph_uses
         self.graph_bytes = checker.peak_bytes - self.search.memory_bytes
         return results
 

@@ -116,7 +116,10 @@ def sweep_to_data(
 
 
 def _symmetry_to_data(sym: Symmetry | None) -> dict[str, Any] | None:
-    return None if sym is None else {"nodes": list(sym.nodes), "kept": sym.kept, "reason": sym.reason}
+    if sym is None:
+        return None
+    data = {"nodes": list(sym.nodes), "kept": sym.kept, "reason": sym.reason}
+    return {**data, "full_graph": {use.name: use.reason for use in sym.full_graph}} if sym.full_graph else data
 
 
 def _reduction_to_data(result: CheckResult) -> dict[str, Any] | None:

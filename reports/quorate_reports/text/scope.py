@@ -10,7 +10,14 @@ from quorate.data.verdict import Cut
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.properties import is_proved
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import bound_location, format_assumptions, format_duration, format_symmetry, pluralize
+from quorate_reports.text.wording import (
+    bound_location,
+    format_assumptions,
+    format_duration,
+    format_full_graph_uses,
+    format_symmetry,
+    pluralize,
+)
 
 
 def format_statistics(result: CheckResult) -> str:
@@ -35,6 +42,7 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
         _format_proof_line(result),
         *reduction_lines(result),
         f"Symmetry reduction: {format_symmetry(result.symmetry)}" if result.symmetry and is_reduced else "",
+        *(format_full_graph_uses(result.symmetry) if result.symmetry else ()),
         _format_bounds_line(result, width),
     ]
     return [line for line in lines if line]

@@ -239,6 +239,15 @@ def bound_location(cut: Cut) -> str:
     return "" if cut.span is None else f"{Path(cut.span.path).name}:{cut.span.line}"
 
 
+def format_full_graph_uses(symmetry: Symmetry) -> list[str]:
+    """Return one line for each reason why temporal properties were checked without symmetry reduction."""
+    names: dict[str, dict[str, None]] = {}
+    for use in symmetry.full_graph:
+        # The instances of a per-node property share one entry.
+        names.setdefault(use.reason, {})[printable(use.name.partition("(")[0])] = None
+    return [f"No symmetry reduction for {join_names(list(group))}: {reason}" for reason, group in names.items()]
+
+
 def format_symmetry(symmetry: Symmetry) -> str:
     """Return how many representatives symmetry reduction stored, or why it was not used."""
     if not symmetry.nodes:

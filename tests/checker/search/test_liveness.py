@@ -26,6 +26,7 @@ from quorate import (
 )
 from quorate.data.errors import Exit, LoadError, ParameterError
 from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
+from quorate.search.liveness.product_codegen import ProductKernel
 
 
 @eventually
@@ -441,3 +442,30 @@ def test_fair_per_with_too_many_argument_combinations_is_rejected(cache):
 def test_invalid_fairness_or_leads_to_declaration_is_rejected(declare):
     with pytest.raises(quorate.data.errors.DeclarationError):
         declare()
+
+
+class Nested(Model):
+    n = Int(0, 20_000, init=0)
+
+    @action(fair="weak")
+    def count(self):
+        require(self.n < 20_000)
+        self.n += 1
+
+    nested = quorate.implies(quorate.always(eventually(asked)), quorate.until(asked, quorate.always(answered)))
+
+
+@pytest.mark.slow
+def test_product_construction_stops_at_the_memory_limit(cache, monkeypatch):
+    counts, construct = [], ProductKernel.__init__
+
+    def record_counts(kernel, cache_dir):
+        construct(kernel, cache_dir)
+        explore = kernel.explore
+        kernel.explore = lambda cells: counts.append(explore(cells)) or counts[-1]
+
+    monkeypatch.setattr(ProductKernel, "__init__", record_counts)
+    without_product = check(Nested, cache_dir=cache).memory_bytes
+    result = check(Nested, max_memory=without_product + 1_000_000, cache_dir=cache)
+    assert "memory limit" in result.verdict.reason
+    assert counts[1] < counts[0]

@@ -94,6 +94,27 @@ NoSymmetryReason: TypeAlias = (
 )
 
 
+FullGraphCause: TypeAlias = Literal["property", "refinement", "fairness", "arguments"]
+_FULL_GRAPH_CAUSES: dict[FullGraphCause, str] = {
+    "property": "the condition may distinguish nodes",
+    "refinement": "refinement needs every state",
+    "fairness": "the fairness assumptions distinguish nodes",
+    "arguments": "an action's argument holds nodes in a bag or a set with a capacity",
+}
+
+
+@dataclass(frozen=True)
+class FullGraphUse:
+    """A temporal property that is checked without the symmetry reduction of the rest of the search."""
+
+    name: str
+    cause: FullGraphCause
+
+    @property
+    def reason(self) -> str:
+        return _FULL_GRAPH_CAUSES[self.cause]
+
+
 def describe_reason(reason: NoSymmetryReason) -> str:
     match reason:
         case SymmetryDisabled():

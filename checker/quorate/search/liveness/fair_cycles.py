@@ -18,6 +18,7 @@ from quorate.language.properties.ltl import Formula, Predicate
 from quorate.search.liveness.buchi import BuchiAutomaton, BuchiEdge, build_automaton
 from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, StateMask, TransitionGraph
 from quorate.search.liveness.product import Alphabet, ProductGraph
+from quorate.search.liveness.threads import find_fair_orbits
 
 
 @dataclass(frozen=True)
@@ -40,6 +41,8 @@ class FairCycleQuery:
 
     def find_fair_states(self, fairness: FairnessTable) -> StateMask:
         """Return the states that are on a fair, accepting cycle."""
+        if self.graph.permutations is not None:
+            return find_fair_orbits(self.graph, self.inside, fairness, self.acceptance, self.required)
         return self.graph.find_fair_states(self.inside, fairness, self.acceptance, self.required)
 
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -17,6 +18,7 @@ from quorate.data.reasons.inconclusive import LimitReached
 from quorate.search.batches import BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
+from quorate.search.liveness.edge_permutations import EdgePermutations
 from quorate.search.liveness.edges_codegen import NO_TARGET, EdgeKernel, assign_labels
 from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
 
@@ -48,6 +50,10 @@ class TransitionGraph:
     with `loops`, because an execution may stutter anyway.
     """
 
+    edge_bytes = EDGE_BYTES
+    permutations: EdgePermutations | None = None
+    """The permutation of each edge, if the states are orbit representatives."""
+
     def __init__(
         self,
         search: BreadthFirstSearch,
@@ -61,25 +67,35 @@ class TransitionGraph:
         self.search, self.state_count = search, search.store.count
         self.label_ranges = assign_labels(search.kernel.system, label_args)
         self.code = GraphKernel(cache_dir)
-        max_edges = sum(search.stats.generated) + sum(search.stats.cuts)
-        limit, memory = search.limits.max_memory, EDGE_BYTES * max_edges + STATE_BYTES * self.state_count
-        if limit is not None and search.memory_bytes + memory > limit:
-            raise StopAtLimit(LimitReached("memory", limit, "graph"))
-        self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)
-        self.live: ByteArray = np.zeros(self.state_count, np.uint8)
-        self.targets: StateIds = np.empty(max_edges, np.uint32)
-        self.labels: NDArray[np.uint16] = np.empty(max_edges, np.uint16)
         edge_kernel = search.kernel.auxiliary_code(
             (EdgeKernel, self.label_ranges, loops, search.kernel.code.quick),
             lambda: EdgeKernel(search.kernel, self.label_ranges, cache_dir, loops=loops),
         )
         self.resolve = edge_kernel.resolve
-        self.edge_count = self._list_edges(edge_kernel)
+        self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)
+        self.live: ByteArray = np.zeros(self.state_count, np.uint8)
+        self._allocate_edges(self._max_edges(edge_kernel))
+        self.edge_count = self._list_edges(edge_kernel, self._resolve_targets)
         self.marks: ByteArray = np.zeros(self.state_count, np.uint8)
         self.scc_ids: StateIds = np.empty(self.state_count, np.uint32)
 
-    def _list_edges(self, code: EdgeKernel) -> int:
-        """Fill the edge arrays and return the number of edges."""
+    def _max_edges(self, code: EdgeKernel) -> int:
+        return sum(self.search.stats.generated) + sum(self.search.stats.cuts)
+
+    def _allocate_edges(self, count: int) -> None:
+        self.reserve(self.edge_bytes * count + STATE_BYTES * self.state_count)
+        self.targets: StateIds = np.empty(count, np.uint32)
+        self.labels: NDArray[np.uint16] = np.empty(count, np.uint16)
+
+    def reserve(self, size: int) -> None:
+        """Raise StopAtLimit unless `size` bytes fit within the memory limit, beside the search."""
+        limit = self.search.limits.max_memory
+        if limit is not None and self.search.memory_bytes + size > limit:
+            raise StopAtLimit(LimitReached("memory", limit, "graph"))
+
+    def _list_edges(self, code: EdgeKernel, consume: Callable[[int, int], None]) -> int:
+        """Fill `offsets` and `live`, and return the number of edges. `consume` is called with the size and the first
+        edge index of each batch of successors in the search's scratch batch."""
         search, done = self.search, 0
         job = (ctypes.c_uint64 * Job.CELLS)()
         for cell in (Job.STORE, Job.PRUNED, Job.DROPPED, Job.CAPACITY):
@@ -104,15 +120,16 @@ class TransitionGraph:
                     raise InternalError(
                         "a step that succeeded in the search failed while the graph was built", hint=BUG_REPORT_HINT
                     )
-                done += self._resolve_targets(code, job[Job.FILLED], done)
+                consume(job[Job.FILLED], done)
+                done += job[Job.FILLED]
                 job[Job.FILLED], job[Job.EDGE_BASE] = 0, done
         self.offsets[expanded + 1 :] = done
         self.live[expanded:] = StateFlags.PRUNED
         return done
 
-    def _resolve_targets(self, code: EdgeKernel, pending: int, done: int) -> int:
+    def _resolve_targets(self, pending: int, done: int) -> None:
         store, search = self.search.store, self.search
-        missing = code.resolve(
+        missing = self.resolve(
             store.states_address,
             *store.hash_index,
             ctypes.addressof(search.expander.scratch_batch.buffer),
@@ -123,7 +140,6 @@ class TransitionGraph:
         )
         if missing:
             raise InternalError(f"{missing:,} successors are missing from the visited set", hint=BUG_REPORT_HINT)
-        return pending
 
     def lookup_ids(self, rows: NDArray[np.uint64]) -> StateIds:
         """Return the ids of packed states, all of which must be in the visited set."""
@@ -133,6 +149,10 @@ class TransitionGraph:
         if self.resolve(store.states_address, *store.hash_index, *array_addresses(rows, origins), len(rows), *outputs):
             raise InternalError("a state is missing from the visited set", hint=BUG_REPORT_HINT)
         return ids
+
+    def count_states(self, states: StateMask) -> int:
+        """Return the number of model states that a set of stored states represents."""
+        return int(states.sum())
 
     # -- graph algorithms
 
@@ -216,12 +236,6 @@ class TransitionGraph:
         states: StateMask = (self.marks & np.uint8(mark)) != 0
         return states
 
-    def out_edges(self, state: int) -> Iterator[tuple[int, int]]:
-        """Yield the target and label of each edge of a state, skipping pruned edges."""
-        for edge in range(int(self.offsets[state]), int(self.offsets[state + 1])):
-            if self.targets[edge] != NO_TARGET:
-                yield int(self.targets[edge]), int(self.labels[edge])
-
     def edge_sources(self, dtype: Any = np.int64) -> NDArray[Any]:
         """Return the source state of every edge."""
         return np.repeat(np.arange(self.state_count, dtype=dtype), np.diff(self.offsets).astype(np.int64))
@@ -237,7 +251,7 @@ class TransitionGraph:
     @property
     def memory_bytes(self) -> int:
         """An upper bound on the memory that the graph uses."""
-        return EDGE_BYTES * self.edge_count + STATE_BYTES * self.state_count
+        return self.edge_bytes * self.edge_count + STATE_BYTES * self.state_count
 
 
 def packed_states(search: BreadthFirstSearch) -> NDArray[np.uint64]:
@@ -309,6 +323,20 @@ class GraphBfs:
         while self.parents[path[-1]] != NO_PARENT:
             path.append(int(self.parents[path[-1]]))
         return path[::-1]
+
+    def edges_to_goal(self, roots: list[int]) -> list[int] | None:
+        """Run the search from `roots`. Return the edges of the path to the first goal, or None if there is none."""
+        self.add_roots(np.array(roots, np.intp))
+        while self.expand_level():
+            pass
+        if self.result is None:
+            return None
+        (last, state), offsets, targets = self.result, self.graph.offsets, self.graph.targets
+        edges = [
+            int(offsets[old]) + int(np.argmax(targets[offsets[old] : offsets[old + 1]] == new))
+            for old, new in pairwise(self.path_to(state))
+        ]
+        return edges if last is None else [*edges, last]
 
 
 def array_addresses(*arrays: NDArray[Any]) -> tuple[int, ...]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 import numpy as np
@@ -11,6 +12,7 @@ from numpy.typing import NDArray
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import NO_PARENT
 from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, GraphBfs, StateMask, TransitionGraph
+from quorate.search.liveness.threads import ThreadGraph, thread_graphs
 
 MAX_CYCLE_ENTRIES = 16
 """The maximum number of equally near states that are tried as the entry of the cycle."""
@@ -19,10 +21,12 @@ MAX_CYCLE_ENTRIES = 16
 @dataclass(frozen=True)
 class Lasso:
     """An infinite execution: a path of states (`prefix`) from an initial state to the entry of a cycle (`loop`). `loop`
-    lists (label, target) pairs and ends at the entry. It is empty if the execution stutters there forever."""
+    lists (label, target) pairs and ends at the entry. It is empty if the execution stutters there forever. On a
+    quotient graph, `permutations` has the permutation id of each step of the loop."""
 
     prefix: tuple[int, ...]
     loop: tuple[tuple[int, int], ...]
+    permutations: tuple[int, ...] = ()
 
 
 def bfs_path(graph: TransitionGraph, state: int) -> tuple[int, ...]:
@@ -54,16 +58,20 @@ def shortest_paths(
     raise InternalError("the fair cycle is unreachable from the initial states", hint=BUG_REPORT_HINT)
 
 
-def close_lasso(
+def close_lassos(
     graph: TransitionGraph,
-    path: tuple[int, ...],
-    inside: StateMask,
+    paths: tuple[tuple[int, ...], ...],
+    fair: StateMask,
     fairness: FairnessTable,
     acceptance: AcceptanceBits | None,
     required: int,
-) -> Lasso:
-    """Extend `path` to a lasso with a short, fair, accepting cycle. The SCC `inside` must contain such a cycle."""
-    return _FairCycleBuilder(graph, path[-1], inside, fairness, acceptance, required).build_lasso(path)
+) -> Iterator[Lasso]:
+    """Extend each path to a lasso with a short, fair, accepting cycle. The paths must end in `fair`, the states on such
+    cycles, whose components are in `graph.scc_ids`."""
+    threads = None if graph.permutations is None else list(thread_graphs(graph, fair, fairness))
+    for path in paths:
+        inside = fair & (graph.scc_ids == graph.scc_ids[path[-1]])
+        yield _FairCycleBuilder(graph, path[-1], inside, fairness, acceptance, required, threads).build_lasso(path)
 
 
 def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
@@ -76,11 +84,16 @@ def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
     loop = [
         (label, int(graph.to_state_ids(np.array(node)))) for label, node in lasso.loop if label != graph.stutter_label
     ]
-    return Lasso(tuple(prefix), tuple(loop))
+    steps = zip(lasso.loop, lasso.permutations, strict=False)
+    return Lasso(tuple(prefix), tuple(loop), tuple(move for (label, _), move in steps if label != graph.stutter_label))
 
 
 class _FairCycleBuilder:
-    """A greedy builder of a fair cycle: it visits the nearest unmet goal until none is left, then closes the loop."""
+    """A greedy builder of a fair cycle: it visits the nearest unmet goal until none is left, then closes the loop.
+
+    On a quotient graph, `threads` has the thread graphs of all fairness groups, and the sets of groups are renamed at
+    each step to match the current representative.
+    """
 
     def __init__(
         self,
@@ -90,7 +103,12 @@ class _FairCycleBuilder:
         fairness: FairnessTable,
         acceptance: AcceptanceBits | None,
         required: int,
+        threads: list[ThreadGraph] | None,
     ) -> None:
+        self.threads = threads
+        self.group_swaps = (
+            None if graph.permutations is None else graph.permutations.group_swaps(fairness.groups, fairness.strong)
+        )
         self.graph, self.entry, self.inside, self.fairness = graph, entry, inside, fairness
         self.pending_weak = {group for group in self.enabled_groups(entry) if not fairness.strong[group]}
         self.pending_strong: set[int] = set()
@@ -110,46 +128,49 @@ class _FairCycleBuilder:
         if self.acceptance is not None:
             self.missing_bits &= ~int(self.acceptance[state])
 
-    def record_step(self, label: int) -> None:
-        group = int(self.fairness.groups[label])
+    def record_step(self, edge: int) -> None:
+        group = int(self.fairness.groups[self.graph.labels[edge]])
         self.taken.add(group)
         self.pending_weak.discard(group)
         self.pending_strong.discard(group)
+        if self.graph.permutations is not None and self.group_swaps is not None:
+            (renamed,) = self.graph.permutations.renamings(
+                self.graph.permutations.ids[[edge]], self.group_swaps
+            ).tolist()
+            self.pending_weak, self.pending_strong, self.taken = (
+                {renamed[group] for group in groups} for groups in (self.pending_weak, self.pending_strong, self.taken)
+            )
 
     @property
     def all_goals_met(self) -> bool:
         return not self.pending_weak and not self.pending_strong and not self.missing_bits
 
     def build_lasso(self, prefix: tuple[int, ...]) -> Lasso:
-        steps: list[tuple[int, int]] = []
-        state, must_leave = self.entry, self.graph.no_stutter_states
+        graph, edges = self.graph, list[int]()
+        state, must_leave = self.entry, graph.no_stutter_states
         has_to_move = must_leave is not None and bool(must_leave[state])
-        while state != self.entry or not self.all_goals_met or (has_to_move and not steps):
-            for label, state in self.path_to_next_goal(state):  # noqa: B020 - each path starts where the last ended
-                self.record_step(label)
+        while state != self.entry or not self.all_goals_met or (has_to_move and not edges):
+            path = self.path_to_next_goal(state)
+            if path is None:
+                raise InternalError("a component marked as fair has no fair cycle", hint=BUG_REPORT_HINT)
+            for edge in path:
+                state = int(graph.targets[edge])
+                self.record_step(edge)
                 self.record_state(state)
-                steps.append((label, state))
-        return Lasso(prefix, tuple(steps))
+            edges += path
+        loop = tuple(zip(graph.labels[edges].tolist(), graph.targets[edges].tolist(), strict=True))
+        return Lasso(prefix, loop, () if graph.permutations is None else tuple(graph.permutations.ids[edges].tolist()))
 
-    def path_to_next_goal(self, start: int) -> list[tuple[int, int]]:
-        """Return the shortest path to an unmet fairness or acceptance goal or, if none, to the cycle's start."""
-        graph = self.graph
+    def path_to_next_goal(self, start: int) -> list[int] | None:
+        """Return the edges of a shortest path to an unmet fairness or acceptance goal or, if there is none, to the
+        cycle's start. Return None if no goal is reachable."""
         if self.all_goals_met:
-            bfs = GraphBfs(graph, self.inside, end=self.entry)
-        else:
-            wanted = None if self.acceptance is None else (self.acceptance & np.uint16(self.missing_bits)) != 0
-            bfs = GraphBfs(graph, self.inside, wanted, self.fairness, [*self.pending_weak, *self.pending_strong])
-        bfs.add_roots(np.array([start]))
-        while bfs.expand_level():
-            pass
-        if bfs.result is None:
-            raise InternalError("a component marked as fair has no fair cycle", hint=BUG_REPORT_HINT)
-        edge, state = bfs.result
-        path = bfs.path_to(state)
-        steps = [(self.label_between(old, new), new) for old, new in itertools.pairwise(path)]
-        if edge is not None:
-            steps.append((int(graph.labels[edge]), int(graph.targets[edge])))
-        return steps
-
-    def label_between(self, old: int, new: int) -> int:
-        return next(label for target, label in self.graph.out_edges(old) if target == new)
+            return GraphBfs(self.graph, self.inside, end=self.entry).edges_to_goal([start])
+        wanted = None if self.acceptance is None else (self.acceptance & np.uint16(self.missing_bits)) != 0
+        pending = self.pending_weak | self.pending_strong
+        if self.threads is None:
+            return GraphBfs(self.graph, self.inside, wanted, self.fairness, pending).edges_to_goal([start])
+        paths = [threads.path_to_goal(start, pending) for threads in self.threads]
+        if self.missing_bits:
+            paths.append(GraphBfs(self.graph, self.inside, wanted).edges_to_goal([start]))
+        return min(filter(None, paths), key=len, default=None)

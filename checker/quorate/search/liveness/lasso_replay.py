@@ -26,18 +26,19 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.state import State, Transition
-from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.fairness import FairnessGroups
+from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.lasso import Lasso
+from quorate.search.liveness.quotient import QuotientGraph
 from quorate.search.replay import TraceReplayer
 
 
 class LassoReplay:
     """A converter from paths and lassos in the state graph to validated traces."""
 
-    def __init__(self, model: Model, search: BreadthFirstSearch, groups: FairnessGroups) -> None:
-        self.model, self.search, self.groups = model, search, groups
-        self.replay = TraceReplayer(model, search.kernel, search, ())
+    def __init__(self, model: Model, graph: TransitionGraph, groups: FairnessGroups) -> None:
+        self.model, self.graph, self.search, self.groups = model, graph, graph.search, groups
+        self.replay = TraceReplayer(model, self.search.kernel, self.search, ())
 
     def error_trace(self, path: tuple[int, ...], condition: Callable[..., Any]) -> Trace:
         """Return the trace to a state in which evaluating a condition raises an error."""
@@ -92,14 +93,18 @@ class LassoReplay:
         return with_explanation(trace, None, describe_note(reason))
 
     def decode_states(self, ids: tuple[int, ...]) -> list[State]:
-        return self.replay.restore_versions([self.replay.decode(self.search.store.state(state_id)) for state_id in ids])
+        return self.replay.restore_versions([self.replay.decode(words) for words in self.search.concrete_path(ids)])
 
     def _unroll_lasso(self, lasso: Lasso) -> tuple[list[State], int, list[Transition]]:
         """Return the states of a lasso's prefix and loop, the index where the loop starts, and the loop's steps."""
         states, steps = self.decode_states(lasso.prefix), list[Transition]()
-        for label, target in lasso.loop:
+        if isinstance(self.graph, QuotientGraph):
+            loop = self.graph.unfold_loop(self.search.concrete_path(lasso.prefix)[-1], lasso)
+        else:
+            loop = [(label, self.search.store.state(target)) for label, target in lasso.loop]
+        for label, target in loop:
             action, arguments = self.groups.decode_label(label)
-            new = self.replay.decode(self.search.store.state(target))
+            new = self.replay.decode(target)
             candidates = (step for step in self.model.transitions(states[-1], only=action) if step.state == new)
             step = next((step for step in candidates if arguments.items() <= step.arguments.items()), None)
             if step is None or step.state is None:

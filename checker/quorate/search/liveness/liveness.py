@@ -38,16 +38,18 @@ from quorate.search.liveness.fairness import (
 )
 from quorate.search.liveness.fairness_advice import suggest_fairness_edits
 from quorate.search.liveness.graph import StateMask, TransitionGraph
-from quorate.search.liveness.lasso import Lasso, bfs_path, close_lasso, shortest_paths, to_model_lasso
+from quorate.search.liveness.lasso import Lasso, bfs_path, close_lassos, shortest_paths, to_model_lasso
 from quorate.search.liveness.lasso_replay import LassoReplay
 from quorate.search.liveness.mapped_states import MappingFailure
+from quorate.search.liveness.quotient import QuotientGraph
 from quorate.search.liveness.refinement import RefinementChecker
 
 
 class LivenessChecker:
     """A checker for the temporal properties of a model, on the states that a search has explored. `cuts` are the bounds
     that pruned the search, and `stopped` is the reason it ended early, or None. Construction raises StopAtLimit and
-    KeyboardInterrupt as `TransitionGraph` does."""
+    KeyboardInterrupt as `TransitionGraph` does. After a search with symmetry reduction, only symmetric properties may
+    be checked, and construction and checking can raise NeedsFullGraph."""
 
     def __init__(
         self,
@@ -61,12 +63,13 @@ class LivenessChecker:
         self.model, self.search, self.cuts, self.stopped = model, search, cuts, stopped
         self.system = search.kernel.system
         self.constraints = declared_fairness(model)
-        self.graph = TransitionGraph(search, fairness_arguments(model), cache_dir)
+        graph_class = TransitionGraph if search.canonicalizer is None else QuotientGraph
+        self.graph = graph_class(search, fairness_arguments(model), cache_dir)
         self.groups = FairnessGroups(self.system, self.graph.label_ranges, self.constraints, model)
         self.temporal = temporal
         self.queries = CycleQueryBuilder(self.graph, cache_dir)
         self.cache_dir = cache_dir
-        self.replay = LassoReplay(model, search, self.groups)
+        self.replay = LassoReplay(model, self.graph, self.groups)
         conditions = tuple(condition for prop in self.system.temporal for condition in prop.conditions)
         system = replace(self.system, actions=(), constraints=(), properties=conditions)
         quick = search.kernel.code.quick
@@ -136,7 +139,9 @@ class LivenessChecker:
         doomed = ~reached & ~unknown
         if doomed.any():
             return Violated(
-                self.replay.unrecoverable_trace(prop, bfs_path(self.graph, int(np.argmax(doomed))), int(doomed.sum()))
+                self.replay.unrecoverable_trace(
+                    prop, bfs_path(self.graph, int(np.argmax(doomed))), self.graph.count_states(doomed)
+                )
             )
         if not reached.all():
             return self._inconclusive_at_bounds(prop)
@@ -172,9 +177,8 @@ class LivenessChecker:
 
     def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
         """Return a lasso with the shortest possible prefix, breaking ties by the length of the cycle."""
-        graph, scc_ids, paths = query.graph, query.graph.scc_ids, self._paths_to_nearest(query, fair)
-        conditions = (self.groups.table, query.acceptance, query.required)
-        lassos = [close_lasso(graph, path, fair & (scc_ids == scc_ids[path[-1]]), *conditions) for path in paths]
+        graph, paths = query.graph, self._paths_to_nearest(query, fair)
+        lassos = close_lassos(graph, paths, fair, self.groups.table, query.acceptance, query.required)
         return to_model_lasso(graph, min(lassos, key=lambda lasso: len(lasso.loop)))
 
     def _prefix_counterexample(self, prop: Property, query: FairCycleQuery, refuted: StateMask) -> Trace:
@@ -221,4 +225,7 @@ class LivenessChecker:
             groups = FairnessGroups(self.system, self.graph.label_ranges, constraints, self.model)
             return not query.find_fair_states(groups.table).any()
 
-        return FairnessOracle(holds, query.graph.edge_count)
+        # On a quotient graph, a per-node constraint visits each edge once for every node.
+        permutations = query.graph.permutations
+        visits = 1 if permutations is None else permutations.orders.shape[1]
+        return FairnessOracle(holds, visits * query.graph.edge_count)

@@ -9,11 +9,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.data.reasons.inconclusive import LimitReached
 from quorate.language.properties.ltl import Formula
-from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.buchi import AutomatonTooLarge, BuchiAutomaton, BuchiEdge
-from quorate.search.liveness.graph import AcceptanceBits, StateMask, TransitionGraph, array_addresses
+from quorate.search.liveness.graph import STATE_BYTES, AcceptanceBits, StateMask, TransitionGraph, array_addresses
 from quorate.search.liveness.product_codegen import ProductArg, ProductKernel
 
 MAX_DENSE_ATOMS = 8
@@ -22,6 +20,10 @@ MAX_ATOMS = 64
 """The number of atoms whose values fit in one 64-bit valuation."""
 MAX_TABLE_SIZE = 1 << 16
 """The limit on letters and on entries, which the generated code numbers with 16 bits."""
+NODE_ID_BYTES = 4
+"""The memory per pair of a state and an entry, reachable or not."""
+ROOT_BYTES = 32
+"""The temporary memory per initial node."""
 
 
 class Alphabet:
@@ -68,6 +70,10 @@ class ProductGraph(TransitionGraph):
         if entry_count > MAX_TABLE_SIZE:
             raise AutomatonTooLarge
         max_nodes = graph.state_count * entry_count
+        used, limit = graph.memory_bytes + NODE_ID_BYTES * max_nodes, self.search.limits.max_memory
+        self.reserve(used + ROOT_BYTES * len(starts))
+        node_limit = max_nodes if limit is None else (limit - self.search.memory_bytes - used) // STATE_BYTES
+        # The OS provides memory only for the part of these arrays that is written.
         ids = np.zeros(max_nodes, np.uint32)
         self.node_state: NDArray[np.uint32] = np.empty(max_nodes, np.uint32)
         self.node_entry: NDArray[np.uint16] = np.empty(max_nodes, np.uint16)
@@ -81,22 +87,40 @@ class ProductGraph(TransitionGraph):
         cells = np.zeros(ProductArg.CELLS, np.uint64)
         inputs = (graph.offsets, graph.targets, graph.labels, alphabet.letters, row_starts, columns, ids)
         cells[: ProductArg.NEW_TARGETS] = array_addresses(*inputs, self.node_state, self.node_entry, stutters, offsets)
-        cells[ProductArg.NODE_COUNT :] = count, entry_count, letter_count, graph.stutter_label
+        cells[ProductArg.NODE_COUNT :] = count, entry_count, letter_count, graph.stutter_label, node_limit
         code = ProductKernel(cache_dir)
         self.state_count = count = code.explore(cells.ctypes.data)
+        self.reserve(used + STATE_BYTES * count)
         self.node_state, self.node_entry = self.node_state[:count].copy(), self.node_entry[:count].copy()
         self.can_stutter, self.offsets = stutters[:count] != 0, offsets[: count + 1].copy()
         self.edge_count = int(self.offsets[-1])
-        self._check_memory_limit()
+        self.edge_bytes = graph.edge_bytes
+        self.reserve(used + self.memory_bytes)
         self.targets, self.labels = np.empty(self.edge_count, np.uint32), np.empty(self.edge_count, np.uint16)
         cells[ProductArg.STATE : ProductArg.CAN_STUTTER] = array_addresses(self.node_state, self.node_entry)
         cells[ProductArg.NEW_TARGETS : ProductArg.NODE_COUNT] = array_addresses(self.targets, self.labels)
         cells[ProductArg.NODE_COUNT] = count
         code.fill(cells.ctypes.data)
+        if graph.permutations is not None:
+            self.permutations = graph.permutations.with_ids(self._copy_to_edges(graph.permutations.ids, code, cells))
         self.marks, self.scc_ids = np.zeros(count, np.uint8), np.empty(count, np.uint32)
         self.acceptance: AcceptanceBits = np.array([bits for _, bits in entries], np.uint16)[self.node_entry]
         self.accepts_all: StateMask = np.array([buchi.accepts_all[q] for q, _ in entries])[self.node_entry]
         self.in_accepting_scc: StateMask = np.array([buchi.in_accepting_scc[q] for q, _ in entries])[self.node_entry]
+
+    def _copy_to_edges(
+        self, values: NDArray[np.uint32], code: ProductKernel, cells: NDArray[np.uint64]
+    ) -> NDArray[np.uint32]:
+        """Give each edge the value of the graph's edge that it follows, or 0 if it stutters. The kernel copies 16-bit
+        labels, so each half of the values is passed in their place."""
+        result, copied = np.zeros(self.edge_count, np.uint32), np.empty(self.edge_count, np.uint16)
+        for shift in (0, 16):
+            half = (values >> shift).astype(np.uint16)
+            cells[ProductArg.LABELS], cells[ProductArg.NEW_LABELS] = array_addresses(half, copied)
+            cells[ProductArg.STUTTER_LABEL] = 0
+            code.fill(cells.ctypes.data)
+            result |= copied.astype(np.uint32) << shift
+        return result
 
     def _add_initial_nodes(
         self,
@@ -130,11 +154,6 @@ class ProductGraph(TransitionGraph):
     ) -> list[list[int]]:
         masks = np.array(self._letters_by_entry(transitions, alphabet, entries))
         return [np.flatnonzero(masks[:, letter]).tolist() for letter in range(len(alphabet.valuations))]
-
-    def _check_memory_limit(self) -> None:
-        search, limit = self.search, self.search.limits.max_memory
-        if limit is not None and search.memory_bytes + self.graph.memory_bytes + self.memory_bytes > limit:
-            raise StopAtLimit(LimitReached("memory", limit, "graph"))
 
     @property
     def expanded_states(self) -> StateMask | slice:

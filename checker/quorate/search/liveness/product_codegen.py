@@ -37,13 +37,15 @@ class ProductArg(enum.IntEnum):
     ENTRY_COUNT = 14  # number
     LETTER_COUNT = 15  # number
     STUTTER_LABEL = 16  # number
-    CELLS = 17
+    NODE_LIMIT = 17  # number
+    CELLS = 18
 
 
 class ProductKernel:
     """The compiled product construction, shared by all models and formulas.
 
     `explore(cells) -> count` numbers all nodes reachable from the initial ones and computes their edge offsets.
+    It stops as soon as the count exceeds `NODE_LIMIT`.
     `fill(cells)` then writes the edges. A step that the automaton cannot read becomes an edge to `NO_TARGET`, because
     fairness must see that it is enabled. Stuttering becomes an edge where it changes the automaton's entry.
     """
@@ -66,7 +68,7 @@ class _ProductEmitter:
 
     def __init__(self, module: Module, name: str, *, writes_edges: bool) -> None:
         self.b, (block,) = begin_function(module, name, I64, cells=POINTER)
-        numbers = (ProductArg.NODE_COUNT, ProductArg.ENTRY_COUNT, ProductArg.LETTER_COUNT, ProductArg.STUTTER_LABEL)
+        numbers = range(ProductArg.NODE_COUNT, ProductArg.CELLS)
         self.cells = [
             self.b.load_at(block, cell, I64 if cell in numbers else POINTER) for cell in range(ProductArg.CELLS)
         ]
@@ -78,6 +80,8 @@ class _ProductEmitter:
         b, count, offsets = self.b, self.node_count, self.cells[ProductArg.OFFSETS]
         node = b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_unsigned("<", node.get(), count.get())):
+            with b.if_(b.icmp_unsigned(">", count.get(), self.cells[ProductArg.NODE_LIMIT])):
+                b.ret(count.get())
             current = node.get()
             state = self.load(ProductArg.STATE, current, I32)
             row = b.mul(self.load(ProductArg.ENTRY, current, I16), self.cells[ProductArg.LETTER_COUNT])

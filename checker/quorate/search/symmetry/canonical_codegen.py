@@ -24,7 +24,9 @@ MAX_ORDERS = math.factorial(8)
 """The maximum number of permutations of tied nodes to try for one state."""
 
 
-def emit_canonicalizer(module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...]) -> None:
+def emit_canonicalizer(
+    module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...], *, tagged: bool = False
+) -> None:
     """Add two functions to a module, for states of `variables` that are symmetric in the node types `nodes`.
 
     `canonical(states, count, sizes) -> done`
@@ -32,16 +34,21 @@ def emit_canonicalizer(module: Module, variables: tuple[tuple[str, Type], ...], 
         null. It stops at a state whose tied nodes have more than `MAX_ORDERS` permutations.
     `transpose(state, number)`
         Swaps the node with the global index `number` and the next node.
+
+    If `tagged`, each state is followed by one word per node. These tags move with their nodes and affect nothing else.
     """
-    _CanonicalizerEmitter(module, variables, nodes).emit()
+    _CanonicalizerEmitter(module, variables, nodes, tagged).emit()
 
 
 class _CanonicalizerEmitter:
-    def __init__(self, module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...]) -> None:
+    def __init__(
+        self, module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...], tagged: bool
+    ) -> None:
         self.module, self.variables, self.nodes = module, variables, nodes
         self.layout: StateLayout = state_layout(variables)
         self.offsets = node_offsets(nodes)
         self.node_count = sum(node.n for node in nodes)
+        self.tagged, self.stride = tagged, self.layout.words + (self.node_count if tagged else 0)
 
     def emit(self) -> None:
         self._emit_transpositions()
@@ -62,6 +69,11 @@ class _CanonicalizerEmitter:
                 emitter = TranspositionEmitter(b, node, first)
                 for name, kind in self.variables:
                     emitter.transpose(state_var_ref(b, self.layout, name, kind, state))
+                if self.tagged:
+                    tag = self.layout.words + start + first
+                    left, right = b.load_at(state, tag), b.load_at(state, tag + 1)
+                    b.store_at(state, tag, right)
+                    b.store_at(state, tag + 1, left)
                 b.ret_void()
         b, (state, selector) = begin_function(self.module, "transpose", VOID, state=POINTER, number=I64)
         for index in indices:
@@ -76,12 +88,12 @@ class _CanonicalizerEmitter:
     # -- copying states
 
     def clone_state(self, b: LLVMBuilder, source: Value) -> Value:
-        target = b.stack_array(I64, self.layout.words)
+        target = b.stack_array(I64, self.stride)
         self.copy_state(b, source, target)
         return target
 
     def copy_state(self, b: LLVMBuilder, source: Value, target: Value) -> None:
-        for word in range(self.layout.words):
+        for word in range(self.stride):
             b.store_at(target, word, b.load_at(source, word))
 
     # -- permutations of tied nodes
@@ -115,7 +127,7 @@ class _CanonicalizerEmitter:
             with b.while_(lambda: b.icmp_unsigned(">", moved.get(), position)):
                 moved.add(i64(-1))
                 self.transpose(b, scratch, moved.get())
-            b.call(b.function, [scratch, best, hits, ends, b.add(position, i64(1)), b.gep(scratch, self.layout.words)])
+            b.call(b.function, [scratch, best, hits, ends, b.add(position, i64(1)), b.gep(scratch, self.stride)])
         b.ret_void()
 
     def _update_minimum(self, b: LLVMBuilder, state: Value, best: Value, hits: Value) -> None:
@@ -139,7 +151,7 @@ class _CanonicalizerEmitter:
         arrays = {node: b.gep(signatures, start) for node, start in zip(self.nodes, self.offsets, strict=True)}
         emitter = TableSignatureEmitter(b, self.variables, self.layout, arrays)
         with b.for_range(0, count) as position:
-            state = b.gep(states, b.mul(position, i64(self.layout.words)))
+            state = b.gep(states, b.mul(position, i64(self.stride)))
             emitter.emit_signatures(state)
             self._sort_nodes(b, state, signatures)
             size = b.variable(I64, i64(count_permutations(self.nodes)))
@@ -150,7 +162,7 @@ class _CanonicalizerEmitter:
                     with b.if_(b.icmp_unsigned(">", orders.get(), i64(MAX_ORDERS)), likely=False):
                         b.ret(position)
                     hits = b.variable(I64, i64(0))
-                    best, scratch = self.clone_state(b, state), b.stack_array(I64, self.node_count * self.layout.words)
+                    best, scratch = self.clone_state(b, state), b.stack_array(I64, self.node_count * self.stride)
                     b.call(self.module.functions["minimize"], [state, best, hits.address, ends, i64(0), scratch])
                     self.copy_state(b, best, state)
                     stabilizer.set(b.mul(stabilizer.get(), hits.get()))

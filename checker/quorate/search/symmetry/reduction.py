@@ -47,9 +47,17 @@ class SymmetryFinder:
     """A detector of interchangeable node types, which also decides when a search should try symmetry reduction.
     `why_not` is the reason why reduction is not in use, or None if it is."""
 
-    def __init__(self, system: ir.System, cache_dir: Path | None, why_not: NoSymmetryReason | None = None) -> None:
-        """Passing `why_not` disables symmetry reduction for that reason."""
-        self.system, self.cache_dir = system, cache_dir
+    def __init__(
+        self,
+        system: ir.System,
+        cache_dir: Path | None,
+        why_not: NoSymmetryReason | None = None,
+        *,
+        keeps_order: bool = True,
+    ) -> None:
+        """Passing `why_not` disables symmetry reduction for that reason. Unless `keeps_order`, the attempt at
+        reduction replaces `system` with an equivalent one in which nodes whose order is unused are symmetric."""
+        self.system, self.cache_dir, self.keeps_order = system, cache_dir, keeps_order
         self.is_pending, self.threshold = why_not is None, MIN_STATES_TO_REDUCE
         self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(MIN_STATES_TO_REDUCE)
 
@@ -64,8 +72,11 @@ class SymmetryFinder:
         `deadline` limits z3. Call this again only if `should_try_reduction(state_count)`."""
         # Imported lazily because only large searches need it.
         from quorate.search.symmetry.canonical import MAX_PERMUTATIONS, Canonicalizer
+        from quorate.search.symmetry.unused_order import without_unused_order
 
         self.is_pending = False
+        if not self.keeps_order:
+            self.system = without_unused_order(self.system)
         nodes = self._find_symmetric_types(state_count, deadline)
         if not MIN_PERMUTATIONS <= count_permutations(nodes) <= MAX_PERMUTATIONS:
             self.why_not = self.why_not or self._explain_group_order(count_permutations(nodes))

@@ -195,6 +195,7 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     if result.symmetry is not None and result.symmetry.nodes:
         nodes = printable(join_names(result.symmetry.nodes))
         rows.append(("states stored", f"{result.symmetry.kept:,}", f"symmetry reduction over {nodes}"))
+        rows += [("not reduced", printable(use.name), use.reason) for use in result.symmetry.full_graph]
     audit = result.audit
     if audit is not None:
         scope = "all" if audit.all else "a sample"

@@ -1,0 +1,147 @@
+"""Fair cycles on a quotient graph.
+
+The representatives along a path name the nodes differently, so the fairness group "node 1 sends" at one state may be
+"node 3 sends" at the next. A thread follows one group through these renamings. A component of the quotient graph
+contains a fair cycle through all its states exactly if each of its threads is treated fairly.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import numpy as np
+from numpy.typing import NDArray
+
+from quorate.search.liveness.edge_permutations import SwapTable
+from quorate.search.liveness.edges_codegen import NO_TARGET
+from quorate.search.liveness.graph import (
+    STATE_BYTES,
+    AcceptanceBits,
+    FairnessTable,
+    GraphBfs,
+    StateMask,
+    TransitionGraph,
+)
+
+SUBGRAPH_EDGE_BYTES = 48
+"""An upper bound on the memory per edge of a `_Components`, including temporary arrays."""
+
+
+def find_fair_orbits(
+    graph: TransitionGraph, inside: StateMask, fairness: FairnessTable, acceptance: AcceptanceBits | None, required: int
+) -> StateMask:
+    """Do what `TransitionGraph.find_fair_states` does, on a quotient graph or its product with an automaton. Raises
+    NeedsFullGraph if the fairness is not symmetric, StopAtLimit at the memory limit, and KeyboardInterrupt.
+
+    Each round removes the states at which some thread is on no cycle that is fair to it.
+    """
+    no_fairness = FairnessTable(np.zeros_like(fairness.groups), np.zeros(1, np.uint8))
+    while True:
+        candidates = graph.find_fair_states(inside, no_fairness, acceptance, required)
+        inside = candidates & ~_forced_to_leave(graph, candidates, fairness)
+        for threads in thread_graphs(graph, inside.copy(), fairness):
+            if graph.search.interrupted():
+                raise KeyboardInterrupt
+            inside[threads.starved_states()] = False
+        if np.array_equal(inside, candidates):
+            return inside
+
+
+def _forced_to_leave(graph: TransitionGraph, states: StateMask, fairness: FairnessTable) -> StateMask:
+    """Return the states that have a fair step but no edge within their component. This settles most states of most
+    models before any thread graph is built."""
+    graph.reserve(graph.memory_bytes + 16 * graph.edge_count)
+    sources = graph.edge_sources(np.uint32)
+    is_forced = np.zeros(graph.state_count, bool)
+    is_forced[sources[(fairness.groups != 0)[graph.labels[: graph.edge_count]]]] = True
+    is_forced[sources[_is_inner_edge(graph, states, sources, graph.targets[: graph.edge_count])]] = False
+    return is_forced
+
+
+def _is_inner_edge(
+    graph: TransitionGraph, states: StateMask, sources: NDArray[np.uint32], targets: NDArray[np.uint32]
+) -> NDArray[np.bool_]:
+    """Return which edges lead to one of the `states` in the component of their source."""
+    has_target = targets != NO_TARGET
+    targets = np.where(has_target, targets, sources)
+    is_inner: NDArray[np.bool_] = has_target & states[targets] & (graph.scc_ids[targets] == graph.scc_ids[sources])
+    return is_inner
+
+
+def thread_graphs(graph: TransitionGraph, states: StateMask, fairness: FairnessTable) -> Iterator[ThreadGraph]:
+    """Yield a thread graph for each orbit of fairness groups that is enabled in some of the `states`, whose components
+    are in `graph.scc_ids`."""
+    assert graph.permutations is not None
+    swaps = graph.permutations.group_swaps(fairness.groups, fairness.strong)
+    components = _Components(graph, states, fairness)
+    remaining = set(np.unique(components.groups).tolist()) - {0}
+    while remaining:
+        orbit = np.array([min(remaining)])
+        while len(larger := np.union1d(orbit, swaps[:, orbit])) > len(orbit):
+            orbit = larger
+        remaining.difference_update(orbit.tolist())
+        yield ThreadGraph(components, orbit, np.searchsorted(orbit, swaps[:, orbit]), int(fairness.strong[orbit[0]]))
+
+
+class _Components:
+    """Some states of a graph, renumbered, with all their edges. Only the `inner` edges stay in their component."""
+
+    def __init__(self, graph: TransitionGraph, states: StateMask, fairness: FairnessTable) -> None:
+        assert graph.permutations is not None
+        self.graph, self.states = graph, np.flatnonzero(states).astype(np.uint32)
+        begins = graph.offsets[self.states].astype(np.int64)
+        degrees = graph.offsets[self.states + 1].astype(np.int64) - begins
+        self.offsets = np.concatenate([[0], np.cumsum(degrees)])
+        self.memory_bytes = graph.memory_bytes + SUBGRAPH_EDGE_BYTES * int(self.offsets[-1])
+        graph.reserve(self.memory_bytes)
+        self.edges = np.arange(self.offsets[-1]) + np.repeat(begins - self.offsets[:-1], degrees)
+        self.groups, targets = fairness.groups[graph.labels[self.edges]], graph.targets[self.edges]
+        self.inner = np.flatnonzero(_is_inner_edge(graph, states, np.repeat(self.states, degrees), targets))
+        self.inner_targets = np.searchsorted(self.states, targets[self.inner])
+        self.permutation_ids, self.inner_permutations = np.unique(
+            graph.permutations.ids[self.edges[self.inner]], return_inverse=True
+        )
+
+
+class ThreadGraph(TransitionGraph):
+    """The threads of one `orbit` of fairness groups: a copy of some components for each group, in which an edge leads
+    to the copy for the renamed group. An edge has the label 1 if it is a step of its copy's group, otherwise 0."""
+
+    def __init__(self, components: _Components, orbit: NDArray[np.intp], swaps: SwapTable, strong: int) -> None:
+        graph, states, edges = components.graph, len(components.states), len(components.edges)
+        assert graph.permutations is not None
+        self.search, self.code, self.components, self.orbit = graph.search, graph.code, components, orbit
+        self.fairness = FairnessTable(np.array([0, 1], np.uint16), np.array([0, strong], np.uint8))
+        self.state_count, self.edge_count = len(orbit) * states, len(orbit) * edges
+        if self.state_count >= NO_TARGET // 2:
+            raise MemoryError
+        self.reserve(components.memory_bytes + self.edge_bytes * self.edge_count + STATE_BYTES * self.state_count)
+        renamed = graph.permutations.renamings(components.permutation_ids, swaps)
+        targets = np.full((len(orbit), edges), NO_TARGET, np.uint32)
+        for copy, row in enumerate(targets):
+            row[components.inner] = renamed[components.inner_permutations, copy] * states + components.inner_targets
+        self.targets, self.labels = targets.ravel(), (components.groups == orbit[:, None]).astype(np.uint16).ravel()
+        begins = np.arange(len(orbit))[:, None] * edges + components.offsets[:-1]
+        self.offsets = np.append(begins, self.edge_count).astype(np.uint64)
+        self.marks, self.scc_ids = np.zeros(self.state_count, np.uint8), np.empty(self.state_count, np.uint32)
+
+    @property
+    def expanded_states(self) -> slice:
+        return slice(None)
+
+    def starved_states(self) -> NDArray[np.uint32]:
+        """Return the states of the underlying graph at which some thread is on no fair cycle."""
+        fair = self.find_fair_states(np.ones(self.state_count, bool), self.fairness)
+        states: NDArray[np.uint32] = self.components.states[~fair.reshape(len(self.orbit), -1).all(axis=0)]
+        return states
+
+    def path_to_goal(self, start: int, pending: set[int]) -> list[int] | None:
+        """Return the edges of a shortest path in the underlying graph that takes a step of one of the `pending` groups,
+        or disables it if it is weakly fair. Return None if this orbit has no such group."""
+        states, edges = self.components.states, self.components.edges
+        first = int(np.searchsorted(states, start))
+        roots = [copy * len(states) + first for copy, group in enumerate(self.orbit.tolist()) if group in pending]
+        if not roots:
+            return None
+        path = GraphBfs(self, np.ones(self.state_count, bool), None, self.fairness, [1]).edges_to_goal(roots)
+        return None if path is None else [int(edges[edge % len(edges)]) for edge in path]
