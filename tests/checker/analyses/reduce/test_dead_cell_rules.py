@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+import z3
 
 from quorate import (
     Bool,
@@ -23,7 +24,7 @@ from quorate import (
     within,
 )
 from quorate.analyses.reduce.dead_cells import sweep
-from quorate.analyses.reduce.dead_cells.budget import SolverBudget
+from quorate.analyses.reduce.dead_cells.budget import BudgetedSolver, NoAnswerError, SolverBudget
 from quorate.analyses.reduce.dead_cells.candidates import BOOL
 from quorate.analyses.reduce.dead_cells.places import Place
 from quorate.analyses.reduce.dead_cells.rules import KEY, Rule
@@ -236,7 +237,9 @@ def test_malformed_conditions_are_rejected():
     is_present = ir.Operate(BOOL, "contains", (network, ir.Convert(network.type.element, ir.Local(rule.key, KEY), 0)))
     term = rule.condition.arguments[0]
     sometimes_assigned = ir.Branch(rule.condition, (ir.Assign(1, ALWAYS),), ())
+    finished_loop = ir.Fold(BOOL, "any", (ir.Loop(1, ir.AllOf(BOOL), (), ()),), ALWAYS, None, 0)
     extras = [
+        (ir.Lazy(BOOL, "and", (finished_loop, ir.Local(BOOL, 1))), "the condition reads an unassigned local"),
         (is_present, "the condition reads the cells that it resets"),
         (ir.Operate(BOOL, "lt", (ir.Operate(term.type, "floordiv", (term, term), 0), term)), "the sweep may fail"),
         (ir.Do(BOOL, (ir.Guard("require", rule.condition, 0),), ALWAYS), "the sweep has a side effect"),
@@ -269,9 +272,14 @@ def test_an_exhausted_budget_yields_no_rule(work_limit):
     assert swept(StalePings(), work_limit=work_limit).rules == ()
 
 
-def test_unknown_is_not_a_proof(monkeypatch):
-    import z3
+def test_a_hard_query_stops_at_the_resource_limit():
+    x, y = z3.BitVecs("x y", 64)
+    factors = [z3.And(z3.UGT(factor, 1), z3.ULT(factor, 2**32)) for factor in (x, y)]
+    with pytest.raises(NoAnswerError):
+        BudgetedSolver(SolverBudget(50_000, Deadline()), x * y == 2**61 - 1, *factors).is_satisfiable()
 
+
+def test_unknown_is_not_a_proof(monkeypatch):
     monkeypatch.setattr(sweep, "infer_rule", lambda pair, candidate: replace(candidate, condition=ALWAYS))
     monkeypatch.setattr(z3.Solver, "check", lambda *_: z3.unknown)
     assert swept(StalePings()).rules == ()

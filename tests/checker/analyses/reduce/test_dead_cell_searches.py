@@ -7,10 +7,10 @@ import pytest
 
 from quorate import check
 from quorate.analyses.reduce import group_search
-from quorate.analyses.reduce.dead_cells.atoms import collect_atoms, free_slots
+from quorate.analyses.reduce.dead_cells.atoms import collect_atoms
 from quorate.analyses.reduce.dead_cells.budget import SolverBudget
 from quorate.analyses.reduce.dead_cells.candidates import BOOL, candidate_rules
-from quorate.analyses.reduce.dead_cells.rules import KEY, append_sweeps
+from quorate.analyses.reduce.dead_cells.rules import KEY, append_sweeps, free_slots
 from quorate.analyses.reduce.dead_cells.sweep import WORK_LIMIT, sweep_dead_cells
 from quorate.analyses.reduce.dead_cells.verifier import StatePair, SymbolicSystem, find_objection
 from quorate.codegen.kernel import build_kernel

@@ -9,9 +9,9 @@ from typing import Any
 
 from quorate.analyses.reduce.dead_cells.candidates import BOOL, absent
 from quorate.analyses.reduce.dead_cells.places import Place, message_option, message_types, places_read
-from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, renumber_slots
+from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, free_slots, renumber_slots
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import child_nodes, inline_locals, locals_read, map_children, walk_ir
+from quorate.compiler.ir_walk import child_nodes, inline_locals, map_children, walk_ir
 from quorate.language.types import BoolType, EnumType, IntType, MapType, NodeType, OptionType, RecordType, Type
 
 INLINING_DEPTH = 4
@@ -46,12 +46,6 @@ def collect_atoms(system: ir.System, rule: Rule, earlier: Sequence[Rule]) -> Rul
         and not any(isinstance(node, ir.Guard | ir.Store | ir.Update) for node in walk_ir(atom))
     ]
     return vocabulary
-
-
-def free_slots(node: Any) -> set[int]:
-    return locals_read(node) - {
-        child.slot for child in walk_ir(node) if isinstance(child, ir.Loop | ir.Assign | ir.For)
-    }
 
 
 def _without_coverage(node: Any) -> Any:

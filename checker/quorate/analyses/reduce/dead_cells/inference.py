@@ -12,11 +12,11 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.reduce.dead_cells.atoms import collect_atoms, free_slots
+from quorate.analyses.reduce.dead_cells.atoms import collect_atoms
 from quorate.analyses.reduce.dead_cells.budget import BudgetedSolver
 from quorate.analyses.reduce.dead_cells.candidates import BOOL
 from quorate.analyses.reduce.dead_cells.places import places_read
-from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, renumber_slots
+from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, free_slots, renumber_slots
 from quorate.analyses.reduce.dead_cells.verifier import StatePair
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir

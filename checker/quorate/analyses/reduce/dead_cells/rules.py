@@ -38,6 +38,21 @@ def renumber_slots(node: Any, new_slot: Callable[[int], int]) -> Any:
     return replace(copy, slot=new_slot(node.slot)) if hasattr(node, "slot") else copy
 
 
+def free_slots(node: Any) -> set[int]:
+    """Return the slots that an IR tree reads outside the loop or block expression that binds them."""
+    if isinstance(node, ir.Local):
+        return {node.slot}
+    free: set[int] = set().union(*map(free_slots, child_nodes(node)))
+    match node:
+        case ir.Fold(loops=loops):
+            return free - {binder.slot for loop in loops for binder in (loop, *loop.lets)}
+        case ir.For(slot):
+            return free - {slot}
+        case ir.Do(_, body):
+            return free - {child.slot for child in walk_ir(body) if isinstance(child, ir.Assign)}
+    return free
+
+
 def sweep_statement(system: ir.System, rule: Rule, first_slot: int) -> ir.Statement:
     """Return the statement that resets all dead cells of a rule. Its locals start at `first_slot`."""
     index, option = rule.place

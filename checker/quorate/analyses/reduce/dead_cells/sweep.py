@@ -59,7 +59,7 @@ def sweep_dead_cells(
     rules: list[Rule] = []
     for position, candidate in enumerate(candidates):
         share = max(work_limit // 3, budget.remaining // (len(candidates) - position))
-        with suppress(NoAnswerError, CannotEncode), budget.share(share):
+        with suppress(NoAnswerError, CannotEncode, RecursionError), budget.share(share):
             pair = StatePair(symbolic, candidate.place, candidate.key, rules)
             rule = infer_rule(pair, candidate)
             if rule is not None and _keeps_symmetry(system, [*rules, rule]) and find_objection(pair, rule) is None:

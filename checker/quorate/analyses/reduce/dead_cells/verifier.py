@@ -20,15 +20,15 @@ from typing import Any
 
 from quorate.analyses.reduce.dead_cells.budget import BudgetedSolver, SolverBudget
 from quorate.analyses.reduce.dead_cells.places import Place, places_read, places_written
-from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, sweep_statement
+from quorate.analyses.reduce.dead_cells.rules import KEY, Rule, free_slots, sweep_statement
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
+from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.language.types import BoolType, Type
 from quorate.smt.collections import has_rank
 from quorate.smt.statements import SymbolicExecutor, SymbolicStep, encode_action, evaluate_property
 from quorate.smt.terms import BoolTerm, and_, bool_ite, not_, or_
 from quorate.smt.type_encodings import SymbolFactory, encoder_for
-from quorate.smt.values import Value, merge
+from quorate.smt.values import CannotEncode, Value, merge
 
 
 class SymbolicSystem:
@@ -58,7 +58,10 @@ class SymbolicSystem:
         """Return the value of an expression and the condition that evaluating it fails."""
         executor = SymbolicExecutor(self.system, [state, state])
         executor.locals.update(slots)
-        return executor.evaluate(expression), _any_fault(executor.faults)
+        try:
+            return executor.evaluate(expression), _any_fault(executor.faults)
+        except KeyError:
+            raise CannotEncode("the expression uses a local or a label of the action that it was taken from") from None
 
     def is_possible(self, *facts: BoolTerm) -> bool:
         return and_(*facts) is not False and BudgetedSolver(self.budget, *facts).is_satisfiable()
@@ -201,9 +204,9 @@ def _syntactic_objection(symbolic: SymbolicSystem, rule: Rule) -> str | None:
     if any(isinstance(node, ir.Guard | ir.Store | ir.Update) for node in walk_ir(expressions)):
         return "the sweep has a side effect"
     bound = {node.slot for node in walk_ir(expressions) if isinstance(node, ir.Assign | ir.For | ir.Loop)}
-    if KEY in bound or locals_read(expressions) - bound - (set() if rule.key is None else {KEY}):
+    if KEY in bound or free_slots(expressions) - (set() if rule.key is None else {KEY}):
         return "the condition reads an unassigned local"
-    if read_set(rule.reset) or KEY in locals_read(rule.reset):
+    if read_set(rule.reset) or free_slots(rule.reset):
         return "the reset value is not constant"
     return None
 
