@@ -58,8 +58,15 @@ def _result_suite(result: CheckResult, reproduce: str) -> ET.Element:
     states = result.states
     parameters = {name: format_value(value) for name, value in result.parameters.items()}
     counts = {"generated": states.generated, "distinct": states.distinct, "depth": states.depth, "cut": states.cut}
+    scope = {"not checked": ", ".join(result.not_checked)} if result.not_checked else {}
     properties = ET.SubElement(suite, "properties")
-    for name, value in {**parameters, **counts, "verdict": result.verdict.name, "reproduce": reproduce}.items():
+    for name, value in {
+        **parameters,
+        **counts,
+        **scope,
+        "verdict": result.verdict.name,
+        "reproduce": reproduce,
+    }.items():
         ET.SubElement(properties, "property", name=_xml_line(name), value=_xml_line(str(value)))
     for name, verdict in cases:
         case = _add_case(suite, name, result.seconds.total / len(cases))

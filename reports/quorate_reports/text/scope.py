@@ -51,11 +51,14 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
 def reduction_lines(result: CheckResult) -> list[str]:
     """Return the lines on what `--reduce` removed from each search, and on what was therefore not checked."""
     lines = [line for search in result.reductions for line in _describe_search(search, len(result.reductions) > 1)]
-    if result.not_checked == ("deadlock",):
-        lines.append("Not checked: deadlock")
-    elif result.not_checked:
-        lines.append("Not checked: assertions and runtime errors outside the cone of influence, and deadlock")
-    return list(map(printable, lines))
+    return [*map(printable, lines), *not_checked_lines(result)]
+
+
+def not_checked_lines(result: CheckResult) -> list[str]:
+    """Return the line on the failures that `--reduce` may have hidden, if there are any."""
+    if "assertions" in result.not_checked:
+        return ["Not checked: assertions and runtime errors outside the cone of influence, and deadlock"]
+    return ["Not checked: deadlock"] if result.not_checked else []
 
 
 def _describe_search(search: ReducedSearch, is_one_of_several: bool) -> list[str]:

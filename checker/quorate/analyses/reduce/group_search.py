@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import replace
 
-from quorate.analyses.reduce.groups import PropertyGroup
+from quorate.analyses.reduce.groups import ConeGroup
 from quorate.analyses.reduce.replay import FullModelReplayer, NotReproducedError
 from quorate.analyses.reduce.slicing import Slice
 from quorate.codegen.kernel import build_kernel
@@ -39,7 +39,7 @@ MIN_SECONDS = 1e-6
 class GroupSearch:
     """The searches that decide one group. The time limit counts from `start_time`, a value of `perf_counter`."""
 
-    def __init__(self, build: ModelBuild, group: PropertyGroup, options: SearchOptions, start_time: float) -> None:
+    def __init__(self, build: ModelBuild, group: ConeGroup, options: SearchOptions, start_time: float) -> None:
         self.build, self.group, self.options, self.start_time = build, group, options, start_time
         self.system = build.system(group.properties) if group.slice is None else group.slice.system()
 

@@ -13,14 +13,14 @@ from quorate.language.properties.base import Property
 
 
 @dataclass(frozen=True)
-class PropertyGroup:
+class ConeGroup:
     """Properties with the same cone of influence. `slice` is None if the cone is the whole model."""
 
     properties: tuple[Property, ...]
     slice: Slice | None
 
 
-def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[PropertyGroup]:
+def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[ConeGroup]:
     """Group non-temporal properties, starting with the smallest states and ending with the whole model.
 
     Invariants share a group if their cones are equal. A reachability property, or a property that reads no variable,
@@ -29,22 +29,22 @@ def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[Pro
     slices = {prop: slice_system(build.system((prop,))) for prop in properties}
     constant = [prop for prop, sliced in slices.items() if sliced is not None and not sliced.variables]
     guests = [prop for prop in properties if prop.kind == "reachable" and prop not in constant] + constant
-    groups: list[PropertyGroup] = []
+    groups: list[ConeGroup] = []
     for prop in [prop for prop in properties if prop not in guests] + guests:
         own = slices[prop]
         fitting = (
             group for group in groups if _contains(group.slice, own) and (prop in guests or _contains(own, group.slice))
         )
         if (host := next(fitting, None)) is not None:
-            groups[groups.index(host)] = PropertyGroup((*host.properties, prop), host.slice)
+            groups[groups.index(host)] = ConeGroup((*host.properties, prop), host.slice)
         else:
-            groups.append(PropertyGroup((prop,), None if prop in constant else own))
+            groups.append(ConeGroup((prop,), None if prop in constant else own))
             groups.sort(key=lambda group: _state_bits(group.slice))
     members = [tuple(prop for prop in properties if prop in group.properties) for group in groups]
     return [
-        PropertyGroup(props, group.slice and slice_system(build.system(props)))
+        ConeGroup(props, group.slice and slice_system(build.system(props)))
         for group, props in zip(groups, members, strict=True)
-    ] or [PropertyGroup((), None)]
+    ] or [ConeGroup((), None)]
 
 
 def _contains(outer: Slice | None, inner: Slice | None) -> bool:

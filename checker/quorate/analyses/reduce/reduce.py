@@ -8,7 +8,7 @@ from dataclasses import astuple, replace
 from itertools import zip_longest
 
 from quorate.analyses.reduce.group_search import GroupSearch, with_stop_reason
-from quorate.analyses.reduce.groups import PropertyGroup, group_by_cone
+from quorate.analyses.reduce.groups import ConeGroup, group_by_cone
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.lint import lint_warnings
 from quorate.data.errors import UsageError, join_names
@@ -51,7 +51,7 @@ def check_reduced(build: ModelBuild, properties: tuple[Property, ...], options: 
     start_time = time.perf_counter()
     # Compile everything first, so that all compile errors are reported together.
     build.system(properties)
-    groups = group_by_cone(build, properties) if _can_move(build.model) else [PropertyGroup(properties, None)]
+    groups = group_by_cone(build, properties) if _can_move(build.model) else [ConeGroup(properties, None)]
     results: list[CheckResult] = []
     skipped: list[PropertyResult] = []
     for group in groups:

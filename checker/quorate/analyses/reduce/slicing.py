@@ -98,7 +98,8 @@ class Slice:
             if index not in self._indices:
                 variables.append(name)
                 continue
-            for position, part in list(enumerate(message_types(kind))) or [(None, kind)]:
+            parts: list[tuple[int | None, Type]] = list(enumerate(message_types(kind)))
+            for position, part in parts or [(None, kind)]:
                 if (index, position) in cone.places:
                     records |= dict.fromkeys(record_types(part))
                 else:

@@ -29,6 +29,7 @@ from quorate_reports.formats.errored_check import ErroredCheck
 from quorate_reports.formats.trace_file import sanitize_file_name
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.result import write_check_report, write_headline, write_next_step, write_notes
+from quorate_reports.text.scope import not_checked_lines
 from quorate_reports.text.values import format_parameters, format_value
 
 if TYPE_CHECKING:
@@ -121,6 +122,7 @@ class CheckCommand:
         self._write_layout_and_coverage(run)
         if self.options.quiet:
             write_headline(self.page, run.result)
+            self._write_not_checked([run])
             write_notes(self.page, run.notes)
             return run.result.exit_code
         notes = [*run.notes, *_no_property_notes(run)]
@@ -193,6 +195,7 @@ class CheckCommand:
         from quorate_reports.commands.check.sweep import write_sweep
 
         write_sweep(self.page, grid.swept, rows, verbose=self.options.verbose)
+        self._write_not_checked(runs)
         # Notes on untaken actions differ from point to point, so only those on broken variants are shown.
         notes = dict.fromkeys(note for run in runs for note in run.notes if isinstance(note, ExpectedViolationMissed))
         write_notes(self.page, list(notes))
@@ -206,6 +209,10 @@ class CheckCommand:
         elif self.options.verbose:
             self.page.blank()
             self.page.verbatim(f"reproduce: {reproduce}")
+
+    def _write_not_checked(self, runs: list[CheckRun]) -> None:
+        for line in dict.fromkeys(line for run in runs for line in not_checked_lines(run.result)):
+            self.page.line(line, indent=2, hang=2)
 
     def _write_json(self, data: Mapping[str, Any]) -> None:
         self.page.verbatim(json.dumps(data, indent=2))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
@@ -42,8 +43,8 @@ MAX_STATES_TO_ENLARGE = 200_000
 """Above this many states, a larger instance may be slow to check and is not suggested."""
 LONG_SEARCH_SECONDS = 10.0
 """After a search of this length, `--reduce` is suggested even if the search finished."""
-DEAD_CELL_TIME_FRACTION = 0.25
-"""The fraction of a long search's time that z3 may spend on finding out whether `--reduce` would help."""
+DEAD_CELL_SECONDS = 3.0
+"""The CPU time that z3 may spend after a large search on finding out whether `--reduce` would help."""
 
 
 def suggest_next_steps(
@@ -85,12 +86,14 @@ def suggest_reduce(
     is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
     if is_excluded or result.trace is not None or not (is_long or cause in ("states", "time", "memory", "interrupted")):
         return []
+    from quorate.analyses.reduce.group_search import MIN_STATES_TO_SWEEP
     from quorate.analyses.reduce.opportunity import reducible_properties
 
-    selected, deadline = select_properties(model, options.only or None), None
-    if is_long and cause != "interrupted":
-        deadline = Deadline(result.seconds.explore * DEAD_CELL_TIME_FRACTION, interrupted or (lambda: False))
-    reducible = reducible_properties(ModelBuild(model), selected, deadline)
+    build = ModelBuild(model).with_selected_lemmas(options.only or None)
+    selected, deadline = select_properties(build.model, options.only or None), None
+    if result.states.distinct >= MIN_STATES_TO_SWEEP and cause != "interrupted" and not options.no_z3:
+        deadline = Deadline(DEAD_CELL_SECONDS, interrupted or (lambda: False), time.process_time)
+    reducible = reducible_properties(build, selected, deadline)
     if all(prop.kind == "reachable" for prop in reducible):
         return []
     if reducible != selected:

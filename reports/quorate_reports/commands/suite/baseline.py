@@ -58,6 +58,7 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
         properties=dict(entry["properties"]),
         coverage=dict(entry["coverage"]),
         stopped_early=False,
+        is_reduced=False,
         labels={},
     )
 
