@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from quorate.analyses.reduce.groups import ConeGroup
 from quorate.analyses.reduce.replay import FullModelReplayer, NotReproducedError
-from quorate.analyses.reduce.slicing import Slice
+from quorate.analyses.reduce.slicing import ModelSlice
 from quorate.codegen.kernel import build_kernel
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout
@@ -155,7 +155,7 @@ def with_stop_reason(result: CheckResult, reason: Inconclusive, causes: tuple[st
 class _ProjectingCodec(StateCodec):
     """A codec that encodes a state of the full model as its projection onto a slice."""
 
-    def __init__(self, sliced: Slice, layout: StateLayout) -> None:
+    def __init__(self, sliced: ModelSlice, layout: StateLayout) -> None:
         super().__init__(tuple(sliced.variables.items()), layout)
         self._slice = sliced
 

@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from quorate.analyses.reduce.slicing import Slice, slice_system
+from quorate.analyses.reduce.slicing import ModelSlice, slice_system
 from quorate.codegen.packing.layout import occupied_bits
 from quorate.compiler.build import ModelBuild
 from quorate.language.properties.base import Property
@@ -17,7 +17,7 @@ class ConeGroup:
     """Properties with the same cone of influence. `slice` is None if the cone is the whole model."""
 
     properties: tuple[Property, ...]
-    slice: Slice | None
+    slice: ModelSlice | None
 
 
 def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[ConeGroup]:
@@ -47,9 +47,9 @@ def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[Con
     ] or [ConeGroup((), None)]
 
 
-def _contains(outer: Slice | None, inner: Slice | None) -> bool:
+def _contains(outer: ModelSlice | None, inner: ModelSlice | None) -> bool:
     return outer is None or (inner is not None and outer.contains(inner))
 
 
-def _state_bits(sliced: Slice | None) -> float:
+def _state_bits(sliced: ModelSlice | None) -> float:
     return math.inf if sliced is None else sum(map(occupied_bits, sliced.variables.values()))

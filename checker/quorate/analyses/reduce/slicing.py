@@ -31,18 +31,18 @@ REMOVED_STEP = "(a step outside the cone)"
 """The name of the empty action that represents all removed actions, whose steps must satisfy step invariants too."""
 
 
-def slice_system(system: ir.System) -> Slice | None:
+def slice_system(system: ir.System) -> ModelSlice | None:
     """Return the slice for a system's properties, or None if it removes no state or the system cannot be sliced."""
     if not can_slice(system):
         return None
     try:
-        sliced = Slice(Cone(system))
+        sliced = ModelSlice(Cone(system))
     except (UnknownTargetError, RecursionError):
         return None
     return sliced if sliced.removed else None
 
 
-class Slice:
+class ModelSlice:
     """A cone of influence as a system of its own. `removed` lists the parts of the state that it lacks."""
 
     def __init__(self, cone: Cone) -> None:
@@ -52,7 +52,7 @@ class Slice:
         self.variables = {name: self._slice_type(kind) for name, kind in kept}
         self.removed = self._list_removed()
 
-    def contains(self, other: Slice) -> bool:
+    def contains(self, other: ModelSlice) -> bool:
         """Return True if this slice keeps every part of the state that another slice of the same model keeps."""
         return self._cone.places >= other._cone.places and self._stored_fields >= other._stored_fields
 
