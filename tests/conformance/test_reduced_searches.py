@@ -67,17 +67,14 @@ def random_model(seed):
     return DECLARATIONS.format(network=network) + "".join(f"    {line}\n" for line in lines)
 
 
-def depths_in_python(model, project, limit):
-    """Return the number of projected states at each least depth, by brute force, or None above `limit` states."""
+def count_projections(model, project):
+    """Return the number of distinct projections of the reachable states, by brute force in CPython."""
     level = {step.state for step in model.initial_transitions()}
-    seen, views, counts = set(level), set(), []
-    while level and len(seen) <= limit:
-        new = {project(state) for state in level} - views
-        views |= new
-        counts.append(len(new))
+    seen = set(level)
+    while level:
         level = {step.state for state in level for step in model.successors(state)} - seen
         seen |= level
-    return None if level else tuple(filter(None, counts))
+    return len(set(map(project, seen)))
 
 
 def lengths(result):
@@ -94,7 +91,7 @@ def compare_random_model(seed, probe, folder, limit):
     groups = group_by_cone(build, build.model.model_properties())
     for group, search in zip(groups, reduced.reductions, strict=False):
         if search.removed and not search.dead_cells and full.states.distinct <= limit:
-            assert sum(depths_in_python(build.model, group.slice.project, limit)) == search.distinct, seed
+            assert count_projections(build.model, group.slice.project) == search.distinct, seed
     return reduced.is_reduced
 
 
@@ -106,6 +103,12 @@ def test_random_protocols(probe, folder):
 @pytest.mark.full
 def test_many_random_protocols(probe, folder):
     assert sum(compare_random_model(seed, probe, folder, limit=1000) for seed in range(3, 100)) >= 70
+
+
+@pytest.mark.full
+def test_random_protocols_with_dead_cells_swept(probe, folder, monkeypatch):
+    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+    assert sum(compare_random_model(seed, probe, folder, limit=0) for seed in range(100, 115)) >= 10
 
 
 @pytest.mark.full
