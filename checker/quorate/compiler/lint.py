@@ -18,6 +18,7 @@ from quorate.compiler.ir_walk import has_assert, read_set, write_set
 from quorate.compiler.never_enabled import unsatisfiable_guards
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
+from quorate.language.generated_steps import is_possible_step, step_label
 from quorate.language.loading.finder import find_models
 from quorate.language.model import Model, user_classes, with_history
 from quorate.language.params import Constant
@@ -221,6 +222,9 @@ def _lint_guards_after_writes(model: Model, system: ir.System) -> Iterator[Diagn
     """Warn about each `require` that reads a variable that the same step has already written."""
     names = list(model.variables)
     for action in system.actions:
+        # A database's possible steps repeat a statement with generated guards.
+        if is_possible_step(step_label(model, action.name)):
+            continue
         changed: set[int] = set()
         for statement in _flatten_blocks(action.body):
             if isinstance(statement, ir.Guard) and statement.kind == "require":
