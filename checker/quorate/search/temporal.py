@@ -92,13 +92,11 @@ class TemporalChecker:
             for index in indices:
                 try:
                     verdict, fairness = liveness.check_property(index)
-                except NeedsFullGraph as error:
-                    self.unreduced[index] = error.cause
+                except NeedsFullGraph:
+                    self.unreduced[index] = "fairness"
                     continue
                 prop, note = self.temporal[index], self._cutoff_note(verdict, stopped)
                 self.results[index] = PropertyResult(prop.name, prop.kind, verdict, prop.doc, note, fairness=fairness)
-        except NeedsFullGraph as error:
-            self.unreduced.update(dict.fromkeys(indices, error.cause))
         except StopAtLimit as stop:
             self._give_up(Inconclusive(stop.why), indices)
         except KeyboardInterrupt:

@@ -16,6 +16,7 @@ from quorate import (
     init,
     invariant,
     recoverable,
+    refines,
     require,
     strong,
 )
@@ -147,3 +148,14 @@ def test_ordered_nodes_are_symmetric_only_if_the_order_is_unused(always_reduce, 
     assert (reduced.symmetry.nodes, reduced.symmetry.full_graph) == (nodes, ())
     assert (reduced.states, reduced.properties) == (full.states, full.properties)
     assert check(model, with_digest=True).digest == check(model, with_digest=True, symmetry=False).digest
+
+
+class Refining(Token):
+    same = refines(Token)
+
+
+@pytest.mark.slow
+def test_refinement_needs_the_full_graph(always_reduce):
+    full, reduced = (check(Refining, symmetry=enabled) for enabled in (False, True))
+    assert [(use.name, use.cause) for use in reduced.symmetry.full_graph] == [("same", "refinement")]
+    assert [item.verdict.name for item in reduced.properties] == [item.verdict.name for item in full.properties]

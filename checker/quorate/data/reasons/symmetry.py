@@ -94,12 +94,11 @@ NoSymmetryReason: TypeAlias = (
 )
 
 
-FullGraphCause: TypeAlias = Literal["property", "refinement", "fairness", "arguments"]
+FullGraphCause: TypeAlias = Literal["property", "refinement", "fairness"]
 _FULL_GRAPH_CAUSES: dict[FullGraphCause, str] = {
     "property": "the condition may distinguish nodes",
     "refinement": "refinement needs every state",
     "fairness": "the fairness assumptions distinguish nodes",
-    "arguments": "an action's argument holds nodes in a bag or a set with a capacity",
 }
 
 

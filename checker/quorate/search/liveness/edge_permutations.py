@@ -14,7 +14,6 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.compiler import ir
-from quorate.data.reasons.symmetry import FullGraphCause
 from quorate.language.types import NodeType
 from quorate.search.liveness.edges_codegen import LabelRange
 from quorate.search.symmetry.permutations import transposed_ranks
@@ -24,11 +23,7 @@ SwapTable: TypeAlias = NDArray[np.intp]
 
 
 class NeedsFullGraph(Exception):  # noqa: N818 - a control-flow signal, not an error
-    """A signal that the quotient graph cannot decide a property."""
-
-    def __init__(self, cause: FullGraphCause) -> None:
-        super().__init__(cause)
-        self.cause = cause
+    """A signal that the fairness distinguishes nodes, so that the quotient graph cannot decide a property."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +45,7 @@ class EdgePermutations:
         for row, labels in zip(table, self.label_swaps, strict=True):
             row[groups] = groups[labels]
             if row[0] != 0 or (row[groups] != groups[labels]).any() or (strong[row] != strong).any():
-                raise NeedsFullGraph("fairness")
+                raise NeedsFullGraph
         return table
 
     def renamings(self, ids: NDArray[np.uint32], swaps: SwapTable) -> NDArray[np.intp]:
@@ -75,8 +70,7 @@ def sorting_swaps(orders: NDArray[np.uint8]) -> Iterator[tuple[int, NDArray[np.i
 
 
 def label_swaps(system: ir.System, ranges: Sequence[LabelRange], nodes: Sequence[NodeType]) -> SwapTable:
-    """Return the swap table of edge labels, including the last label, which marks stuttering. Raises NeedsFullGraph if
-    the ranks of an argument's type cannot be permuted."""
+    """Return the swap table of edge labels, including the last label, which marks stuttering."""
     positions = [(node, first) for node in nodes for first in range(node.n)]
     table = np.tile(np.arange(1 + sum(label.size for label in ranges)), (len(positions), 1))
     for row, (node, first) in zip(table, positions, strict=True):
@@ -86,10 +80,7 @@ def label_swaps(system: ir.System, ranges: Sequence[LabelRange], nodes: Sequence
         for action, label in zip(system.actions, ranges, strict=True):
             codes = np.zeros(1, np.intp)
             for position, count in label.digits:
-                try:
-                    ranks = transposed_ranks(action.choices[position].domain.type, node, first)
-                except TypeError:
-                    raise NeedsFullGraph("arguments") from None
+                ranks = transposed_ranks(action.choices[position].domain.type, node, first)
                 codes = (codes[:, None] * count + np.array(ranks, np.intp)).ravel()
             row[label.base : label.base + label.size] = label.base + codes
     return table

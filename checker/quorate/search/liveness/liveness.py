@@ -49,7 +49,7 @@ class LivenessChecker:
     """A checker for the temporal properties of a model, on the states that a search has explored. `cuts` are the bounds
     that pruned the search, and `stopped` is the reason it ended early, or None. Construction raises StopAtLimit and
     KeyboardInterrupt as `TransitionGraph` does. After a search with symmetry reduction, only symmetric properties may
-    be checked, and construction and checking can raise NeedsFullGraph."""
+    be checked, and checking can raise NeedsFullGraph."""
 
     def __init__(
         self,

@@ -27,7 +27,6 @@ class QuotientGraph(TransitionGraph):
     def __init__(
         self, search: BreadthFirstSearch, label_args: Mapping[str, tuple[str, ...]], cache_dir: Path | None
     ) -> None:
-        """Raises NeedsFullGraph, and the exceptions of `TransitionGraph`."""
         assert search.canonicalizer is not None
         assert search.symmetry_finder is not None
         self.system = search.symmetry_finder.system
