@@ -45,7 +45,7 @@ def free_slots(node: Any) -> set[int]:
     free: set[int] = set().union(*map(free_slots, child_nodes(node)))
     match node:
         case ir.Fold(loops=loops):
-            return free - {binder.slot for loop in loops for binder in (loop, *loop.lets)}
+            return free - {loop.slot for loop in loops} - {let.slot for loop in loops for let in loop.lets}
         case ir.For(slot):
             return free - {slot}
         case ir.Do(_, body):
