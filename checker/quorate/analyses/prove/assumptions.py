@@ -76,11 +76,13 @@ def proof_bounds(
     free: Collection[str] = (),
     goals: Sequence[ir.PropertyIR] = (),
     clauses: Sequence[ir.PropertyIR] | None = None,
+    ignored: Collection[int] = (),
 ) -> tuple[ProofBound, ...]:
     """Return the bounds of a proof: every `within`, and the constraints that `clauses` belong to (all by default).
 
     A bound is marked as lifted (not restricting) if it only sets upper limits by `free` parameters that the steps and
     `goals` do not otherwise use. Any finite execution satisfies such a bound once these parameters are large enough.
+    So is a guard that the proof does not assume, whose `id` is in `ignored`.
     """
     systems = [system, *([compile_inits(model)] if any(action.kind == "init" for action in model.actions) else [])]
     guards = [(node, owner) for owner in systems for node in walk_ir(owner.actions) if _is_within_guard(node)]
@@ -90,6 +92,8 @@ def proof_bounds(
     liftable = {name for name in free if uses[name] == limit_uses[name]}
 
     by_bound: dict[ProofBound, list[ir.Expr]] = {}
+    assumed = [guard.condition for guard, _ in guards if id(guard) not in ignored]
+    unassumed = {id(guard.condition) for guard, _ in guards} - set(map(id, assumed))
     for guard, owner in guards:
         span = owner.sites[guard.site].span
         by_bound.setdefault(ProofBound("within", span.text() or "within(...)", span), []).append(guard.condition)
@@ -98,7 +102,7 @@ def proof_bounds(
     bounds = []
     for bound, parts in by_bound.items():
         names = _all_limit_parameters(parts)
-        is_lifted = names is not None and liftable.issuperset(names)
+        is_lifted = names is not None and (liftable.issuperset(names) or unassumed.issuperset(map(id, parts)))
         bounds.append(dataclasses.replace(bound, lifted_by=tuple(dict.fromkeys(names or ())) if is_lifted else ()))
     return tuple(bounds)
 
@@ -113,7 +117,9 @@ def _parameter_uses(model: Model, parts: tuple[Any, ...]) -> Iterator[str]:
         if isinstance(node, ir.Const):
             yield from parameter_names(node.source)
     for declared in model._declared.values():
-        yield from parameter_names(declared.n if isinstance(declared, Node) else declared.init)
+        # History does not affect the executions.
+        if not declared._is_history:
+            yield from parameter_names(declared.n if isinstance(declared, Node) else declared.init)
 
 
 def parameter_names(constant: Any) -> list[str]:

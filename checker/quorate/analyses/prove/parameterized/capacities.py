@@ -1,15 +1,30 @@
-"""Detection of writes that may exceed a capacity. A parameterized proof treats most collections as unbounded."""
+"""The writes that may exceed a capacity, and the conditions under which they do.
+
+The encoding treats most collections as unbounded, so capacities are a separate proof obligation.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
 
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.statements import Growth
 from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
+from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.results import PossibleFailure
+from quorate.language.collections import Map, Seq
+from quorate.language.declarations import Declaration, Record, Var
+from quorate.language.model import Model
+from quorate.language.networks import Network
+from quorate.language.timers import nested_declarations
 from quorate.language.types import BagType, SeqType, SetType, Type
+from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_
+
+SHRINKING_UPDATES = ("discard", "pop", "clear")
 
 
 def capacity_failures(build: ModelBuild, parameterized: ir.System) -> Iterator[PossibleFailure]:
@@ -30,7 +45,7 @@ def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type) -> bool:
     bounded = [part for part in _nested_types(write.target.type) if _has_capacity(part)]
     if isinstance(write, ir.Store):
         return bool(bounded) and not (isinstance(write.value, ir.Display) and not write.value.elements)
-    if write.operator in ("discard", "pop", "clear"):
+    if write.operator in SHRINKING_UPDATES:
         return False
     is_unbounded = any(isinstance(part, SeqType) and part.max_len >= UNBOUNDED_LENGTH for part in _nested_types(kind))
     is_encoded = write.operator == "append" and len(bounded) == 1 and not is_unbounded
@@ -45,3 +60,87 @@ def _nested_types(kind: Type) -> Iterator[Type]:
     yield kind
     for part in kind.parts:
         yield from _nested_types(part)
+
+
+def overflow_conditions(
+    theory: ModelTheory, model: Model, system: ir.System, growths: Iterable[Growth], variable: str
+) -> Iterator[BoolTerm]:
+    """Yield conditions of which one holds if a step exceeds a capacity in `variable`, or in a record that it builds.
+
+    Messages are checked where they are built, so the check of a `send` need not look into them.
+    """
+    for growth in growths:
+        node = growth.node
+        if isinstance(node, ir.Make):
+            if not any(map(_has_capacity, _nested_types(node.type))):
+                continue
+            records = theory.params.records_of(node.type)
+            exceeded = (
+                or_(*(_exceeds_in_record(theory, record, growth.value) for record in records)) if records else True
+            )
+        elif system.variables[node.target.variable][0] == variable:
+            exceeded = _exceeds_in_write(theory, model._declared[variable], node, growth)
+        else:
+            continue
+        condition = and_(growth.reached, exceeded)
+        if condition is not False:
+            yield exists(free_variables(condition), condition)
+
+
+def _exceeds_in_write(theory: ModelTheory, root: Declaration, write: ir.Store | ir.Update, growth: Growth) -> BoolTerm:
+    if isinstance(write, ir.Update) and write.operator in SHRINKING_UPDATES:
+        return False
+    if isinstance(root, Network):
+        return not_(growth.has_room) if isinstance(write, ir.Update) else True
+    declared = _declaration_at(theory, root, write.target.path)
+    if declared is None:
+        return True
+    if isinstance(write, ir.Store):
+        return _exceeds(theory, declared, growth.value)
+    if isinstance(declared, Seq) and write.operator == "append":
+        is_full = not_(int_lt(growth.old.length, theory.params.term(declared.max_len)))
+        return or_(is_full, _exceeds(theory, declared.element, growth.value))
+    return True
+
+
+def _declaration_at(theory: ModelTheory, declared: Declaration, path: Sequence[Any]) -> Declaration | None:
+    """Return the declaration of the part of a variable that `path` selects, or None if it is unknown."""
+    match declared, path:
+        case Var(), _:
+            return _declaration_at(theory, declared.of, path)
+        case _, ():
+            return declared
+        case Map(), _:
+            # A key can exceed a capacity too.
+            return (
+                None
+                if _is_bounded(theory, declared.key_type)
+                else _declaration_at(theory, declared.value_type, path[1:])
+            )
+        case Seq(), _:
+            return _declaration_at(theory, declared.element, path[1:])
+        case Record(), (str() as field, *rest):
+            return _declaration_at(theory, declared.fields[field], rest)
+    return None
+
+
+def _exceeds_in_record(theory: ModelTheory, record: Record, fields: Sequence[Value]) -> BoolTerm:
+    return or_(*(_exceeds(theory, part, value) for part, value in zip(record.fields.values(), fields, strict=True)))
+
+
+def _exceeds(theory: ModelTheory, declared: Declaration, value: Value) -> BoolTerm:
+    """Return a condition that holds if `value` does not fit `declared`. It is True for an unsupported collection."""
+    if not _is_bounded(theory, declared):
+        return False
+    if isinstance(declared, Seq) and not _is_bounded(theory, declared.element):
+        return int_lt(theory.params.term(declared.max_len), value.length)
+    return True
+
+
+def _is_bounded(theory: ModelTheory, declared: Declaration) -> bool:
+    """Return True if the declaration or a part of it has a capacity. A set's parameterized type omits its capacity."""
+    return (
+        getattr(declared, "capacity", None) is not None
+        or any(map(_has_capacity, _nested_types(theory.params.type(declared))))
+        or any(_is_bounded(theory, part) for part in nested_declarations(declared))
+    )

@@ -41,7 +41,16 @@ MAX_UNROLLED_LENGTH = 2
 class FirstOrderCollection(FirstOrderEncoding):
     """The base encoding of collections. As a key or element, a collection is a term of an uninterpreted sort."""
 
+    def __init__(self, theory: EncodingRegistry, kind: Any) -> None:
+        super().__init__(theory, kind)
+        self._handles: dict[int, tuple[Value, Any]] = {}
+        """Each result of `contents` and its handle, by the result's `id`."""
+
     def cases(self, value: Value) -> Iterator[ShapeCase]:
+        if id(value) in self._handles:
+            # A Skolem term would hide the bound variable, so that no message could match a lemma about the network.
+            yield True, "", (self._handles[id(value)][1],)
+            return
         handle = fresh_var("whole", self._sort())
         yield True, "", (self.theory.skolem_term(handle, self.equal(self.contents(handle), value)),)
 
@@ -57,7 +66,9 @@ class FirstOrderCollection(FirstOrderEncoding):
     def contents(self, handle: Any) -> Value:
         """Return the collection that `handle` denotes. Its integers may be out of range, because the sort also has
         elements for ill-typed collections."""
-        return self.unknown(f"{CONTENTS_PREFIX}{handle.sort().name()}", (handle,))
+        value = self.unknown(f"{CONTENTS_PREFIX}{handle.sort().name()}", (handle,))
+        self._handles[id(value)] = value, handle
+        return value
 
 
 class FirstOrderFunction(FirstOrderCollection):

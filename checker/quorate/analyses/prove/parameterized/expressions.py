@@ -17,6 +17,7 @@ from quorate.analyses.prove.parameterized.cardinality import (
     encode_sum,
 )
 from quorate.analyses.prove.parameterized.fifo_channels import find_queues
+from quorate.analyses.prove.parameterized.instantiation_hints import for_all_offsets
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH, SymbolicParameters
 from quorate.analyses.prove.parameterized.unordered_comprehensions import UnorderedList
@@ -388,9 +389,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                     *(exists(v, and_(c, self.evaluate(node.element))) for v, c, _ in self.iterations(node.loops))
                 )
             case "all":
-                return and_(
-                    *(for_all(v, implies(c, self.evaluate(node.element))) for v, c, _ in self.iterations(node.loops))
-                )
+                return and_(*(self._for_all(node, v, c) for v, c, _ in self.iterations(node.loops)))
             case "sum":
                 return self._sum(node)
             case "min" | "max":
@@ -407,6 +406,15 @@ class ParameterizedEvaluator(SymbolicExecutor):
             case "seq":
                 return self._list_comprehension(node)
         raise CannotEncode(f"unsupported comprehension that builds {kind.describe()}")
+
+    def _for_all(self, node: ir.Fold, variables: list[Any], guard: BoolTerm) -> BoolTerm:
+        """Encode that the element of an `all()` is true in the current symbolic iteration."""
+        body = implies(guard, self.evaluate(node.element))
+        if len(node.loops) == 1 and isinstance(domain := node.loops[0].domain, ir.Range):
+            last = to_term(sequences.int_sub(self.storable(domain.stop), 1))
+            if (aligned := for_all_offsets(variables[0], last, body)) is not None:
+                return aligned
+        return for_all(variables, body)
 
     def _list_comprehension(self, node: ir.Fold) -> SymbolicSeq | UnorderedList:
         """Encode a list comprehension. It keeps its order only if it maps every element of one sequence or range."""

@@ -8,12 +8,21 @@ only weakens hypotheses, so proofs remain sound.
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Iterator, Sequence
 from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.values import ELEMENT_SUFFIX, for_all, fresh_var, subterms
+from quorate.analyses.prove.parameterized.values import (
+    ELEMENT_SUFFIX,
+    canonical_vars,
+    for_all,
+    free_variables,
+    fresh_var,
+    subterms,
+)
+from quorate.smt.terms import BoolTerm
 
 
 def trigger_marker(term: Any) -> Any:
@@ -31,7 +40,7 @@ def skolemize_and_mark(claims: Sequence[Any]) -> tuple[list[Any], list[Any]]:
 
 def _is_instantiation_term(t: Any) -> bool:
     """Return True for a non-Boolean uninterpreted constant or ground sequence element."""
-    if not z3.is_app(t) or t.decl().kind() != z3.Z3_OP_UNINTERPRETED or z3.is_bool(t):
+    if not _is_uninterpreted(t) or z3.is_bool(t):
         return False
     return t.num_args() == 0 or (t.decl().name().endswith(ELEMENT_SUFFIX) and not any(map(z3.is_var, subterms(t))))
 
@@ -59,6 +68,52 @@ class _Skolemizer:
         return z3.Const(f"witness {self.witness_count}", sort)
 
 
+def for_all_offsets(index: Any, last: Any, body: BoolTerm) -> BoolTerm | None:
+    """Return "for all `index`, `body`" if the body aligns two sequences, as `log[start + k] == entries[k]` does.
+    Otherwise return None.
+
+    z3 would use `log[start + k]` as a trigger, which matches the terms of its own instances without end. Only the plain
+    subscripts are triggers here. The instance at `last` is added, because often no term of the query leads to it.
+    """
+    if isinstance(body, bool):
+        return None
+    arguments = (argument for term in subterms(body) if _is_uninterpreted(term) for argument in term.children())
+    sums = [term for term in arguments if z3.is_add(term) and _offset_of(term, index) is not None]
+    if not sums:
+        return None
+    # If every subscript has an offset, quantify over one of the sums instead.
+    shifted = fresh_var("place", index.sort())
+    candidates = itertools.chain(
+        [(index, body)],
+        ((shifted, z3.substitute(body, (term, shifted), (index, shifted - _offset_of(term, index)))) for term in sums),
+    )
+    for variable, claim in candidates:
+        if reads := [term for term in subterms(claim) if _is_plain_read(term, variable)]:
+            [bound] = canonical_vars([variable])
+            patterns = [z3.substitute(read, (variable, bound)) for read in reads]
+            quantified = z3.ForAll([bound], z3.substitute(claim, (variable, bound)), patterns=patterns)
+            return z3.And(quantified, z3.substitute(body, (index, last)))
+    return None
+
+
+def _offset_of(total: Any, index: Any) -> Any | None:
+    """Return `offset` if the sum `total` is `index + offset` or `offset + index`, and `offset` is free of `index`."""
+    others = [operand for operand in total.children() if not operand.eq(index)]
+    is_shift = total.num_args() == 2 and len(others) == 1 and not any(map(index.eq, free_variables(*others)))
+    return others[0] if is_shift else None
+
+
+def _is_plain_read(term: Any, index: Any) -> bool:
+    """Return True if `index` is an argument of `term`, and `term` consists of uninterpreted symbols only."""
+    return (
+        _is_uninterpreted(term) and any(map(index.eq, term.children())) and all(map(_is_uninterpreted, subterms(term)))
+    )
+
+
+def _is_uninterpreted(term: Any) -> bool:
+    return bool(z3.is_app(term) and term.decl().kind() == z3.Z3_OP_UNINTERPRETED)
+
+
 def add_triggers(formula: Any, positive: bool = True) -> Any:
     """Guard each universal variable that lacks a trigger with a marker. `positive` is the polarity of `formula`."""
     if z3.is_not(formula):
@@ -84,5 +139,5 @@ def _function_arguments(formula: Any) -> Iterator[Any]:
         if z3.is_quantifier(term):
             continue
         stack += term.children()
-        if z3.is_app(term) and term.decl().kind() == z3.Z3_OP_UNINTERPRETED:
+        if _is_uninterpreted(term):
             yield from term.children()

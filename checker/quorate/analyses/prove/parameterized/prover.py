@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
+
+import z3
 
 from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
 from quorate.analyses.prove.induction import ProofExplainer, Prover, SolverPool
@@ -23,11 +26,13 @@ from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.data.reasons.parameterized import LemmaNotEncodable, ProofGap
-from quorate.data.reasons.unproved import OtherStepNotInductive
+from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInductive
 from quorate.data.results import PropertyResult
 from quorate.language.properties.base import Property
+from quorate.smt.values import CannotEncode
 
 SKIPPED_ANSWER = QueryAnswer("unknown", 0.0, why=OtherStepNotInductive())
+UNSUPPORTED_ANSWER = QueryAnswer("unknown", 0.0, why=DependsOnUnproved())
 
 
 @dataclass(frozen=True)
@@ -64,7 +69,10 @@ class ParameterizedProver(Prover):
 
     def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         """Answer queries in batches. Skip a goal's remaining queries once one of its steps is unproved."""
-        failed_goals, waiting = set[int](), list(queries)
+        # A step that needed a lemma of its `uses` would exhaust every strategy without it.
+        hopeless = {query.goal for query in queries if self._has_lost_used_lemma(query)}
+        yield from ((query, UNSUPPORTED_ANSWER) for query in queries if query.goal in hopeless)
+        failed_goals, waiting = set[int](), [query for query in queries if query.goal not in hopeless]
         while waiting:
             batch, waiting = waiting[: self._workers], waiting[self._workers :]
             for query, answer in self._answer_with_uses(pool, batch):
@@ -73,6 +81,12 @@ class ParameterizedProver(Prover):
                 yield query, answer
             yield from ((query, SKIPPED_ANSWER) for query in waiting if query.goal in failed_goals)
             waiting = [query for query in waiting if query.goal not in failed_goals]
+
+    def _has_lost_used_lemma(self, query: Query) -> bool:
+        """Return True for a step whose goal lists a lemma in `uses` that has failed."""
+        return query.kind == "step" and any(
+            gap.property in self.properties[query.goal].used_names for gap in self.gaps.values()
+        )
 
     def find_dead_actions(self, pool: SolverPool) -> tuple[str, ...]:
         """Return the names of the actions that are disabled in every state that satisfies the proved invariants."""
@@ -177,8 +191,9 @@ def _attempt_proof(
         left_out = [(prop, error) for prop, error in property_errors.items() if error is not None and prop not in goals]
         gaps = (*(LemmaNotEncodable(prop.name, error.message) for prop, error in left_out), *gaps)
     if proven:
+        no_failure = _prove_capacities(build, solver, prover, no_failure)
         validate_encoding(solver, build.model, sorted(prover.proved_properties()))
-    assumptions = _collect_assumptions(build, solver, names, proven, no_failure) if proven else ProofAssumptions()
+    assumptions = _collect_assumptions(solver, names, proven, no_failure) if proven else ProofAssumptions()
     explainer = ProofExplainer(prover, ())
     proved = assumptions.annotate_all(prover.result(goal, explainer) for goal in proven)
     used = {name for result in proved if result.proof is not None for name in result.proof.lemmas}
@@ -188,11 +203,30 @@ def _attempt_proof(
     return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions)
 
 
+def _prove_capacities(
+    build: ModelBuild, solver: ParameterizedSolver, prover: Prover, safety: NoFailureProof
+) -> NoFailureProof:
+    """Extend `safety` by the capacities that a step may exceed, and by the lemmas that rule out the others."""
+    invariants = sorted(n for n in prover.proved_properties() if prover.properties[n].kind == "invariant")
+    failures, lemmas = list(safety.failures), set(safety.lemmas)
+    for failure in capacity_failures(build, solver.system):
+        assert failure.variable is not None
+        core = None
+        if not prover.stopped():
+            with suppress(CannotEncode, z3.Z3Exception):
+                core = solver.prove_capacity(failure.variable, invariants, prover.query_time)
+        if core is None:
+            failures.append(failure)
+        lemmas.update(name for n in core or () for name in (prover.properties[n].name, *prover.lemmas_used(n)))
+    return dataclasses.replace(safety, failures=tuple(failures), lemmas=frozenset(lemmas))
+
+
 def _collect_assumptions(
-    build: ModelBuild, solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof
+    solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof
 ) -> ProofAssumptions:
     """Return a parameterized proof's assumptions, including only the constraints needed to show that no step fails."""
     system = solver.system
     clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in safety.clauses]
-    bounds = proof_bounds(solver.model, system, free, [system.properties[goal] for goal in goals], clauses)
-    return ProofAssumptions(bounds, (*safety.failures, *capacity_failures(build, system)))
+    proved = [system.properties[goal] for goal in goals]
+    bounds = proof_bounds(solver.model, system, free, proved, clauses, solver.network_limits)
+    return ProofAssumptions(bounds, safety.failures)

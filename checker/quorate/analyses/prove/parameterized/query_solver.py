@@ -10,7 +10,7 @@ import dataclasses
 import functools
 import itertools
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from functools import partial
 from typing import Any, assert_never
 
@@ -18,8 +18,10 @@ import z3
 
 from quorate.analyses.prove.assumptions import constraint_clauses
 from quorate.analyses.prove.parameterized import instantiation_hints
+from quorate.analyses.prove.parameterized.capacities import overflow_conditions
 from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.hypothesis_selection import HypothesisSelector
+from quorate.analyses.prove.parameterized.network_limits import find_network_limits
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
 from quorate.analyses.prove.parameterized.symbolic_parameters import parameterize_build
@@ -45,6 +47,8 @@ ROUND_BUDGETS = (0.2, 1.0)
 where another exhausts its limit, so each gets a short try first."""
 NO_FAILURE_BUDGET = 0.03
 """The fraction of the resource limit for proving that an action cannot fail."""
+MANY_HYPOTHESES = 20
+"""With more hypotheses, z3 exhausts that budget on the irrelevant ones."""
 RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
     (True, 1.0, {}),
     (False, 0.25, {"relevancy": 0, "case_split": 1}),
@@ -68,6 +72,7 @@ class ParameterizedSolver:
         self.selector = HypothesisSelector(build, self.properties)
         self.theory = ModelTheory(params)
         self.before = [self.theory.encoding(kind).unknown(name) for name, kind in self.system.variables]
+        self.network_limits = find_network_limits(self.model, self.system, free)
         self.max_seconds = MAX_SECONDS
         """The cap on the seconds that are converted to a resource limit. Any further time absorbs machine load."""
         self.rlimit_used = 0
@@ -121,7 +126,7 @@ class ParameterizedSolver:
     def transition(self, action: int) -> ParameterizedStep:
         """Return the cached transition of an action from the symbolic state `before`."""
         if action not in self._steps:
-            self._steps[action] = encode_action(self.theory, self.system, action, self.before)
+            self._steps[action] = encode_action(self.theory, self.system, action, self.before, self.network_limits)
         return self._steps[action]
 
     @functools.cached_property
@@ -131,7 +136,7 @@ class ParameterizedSolver:
         inits = compile_inits(self.model)
         if not inits.actions:
             return (ParameterizedStep(True, declared),)
-        return tuple(encode_action(self.theory, inits, number, declared) for number in range(len(inits.actions)))
+        return tuple(encode_action(self.theory, inits, number, declared, {}) for number in range(len(inits.actions)))
 
     def _declared_value(self, name: str) -> Value:
         """Return a variable's declared initial value, or an unconstrained value if an `@init` method sets it."""
@@ -218,16 +223,45 @@ class ParameterizedSolver:
         if not failures:
             return QueryAnswer("yes", 0.0)
         assumed = {number: self.hypothesis(number) for number in query.hypotheses} | self._constraints
-        answer = self._refute([or_(*failures.values())], assumed, query, start, share=NO_FAILURE_BUDGET)
-        if answer.status == "yes" or len(failures) == 1:
-            return dataclasses.replace(answer, site=next(iter(failures)))
+        if len(assumed) <= MANY_HYPOTHESES:
+            answer = self._refute([or_(*failures.values())], assumed, query, start, share=NO_FAILURE_BUDGET)
+            if answer.status == "yes" or len(failures) == 1:
+                return dataclasses.replace(answer, site=next(iter(failures)))
         core = set[int]()
         for site, fails in failures.items():
-            answer = self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
+            answer = self._rule_out(fails, assumed, core, query, start)
             if answer.status != "yes":
                 return dataclasses.replace(answer, site=site)
             core.update(answer.core)
         return dataclasses.replace(answer, core=tuple(sorted(core)))
+
+    def prove_capacity(self, variable: str, hypotheses: Sequence[int], seconds: float) -> set[int] | None:
+        """Prove that no step exceeds a capacity in `variable`. Return the hypotheses used, or None without a proof."""
+        core, query = set[int](), Query("no failure", -1, seconds=seconds, strategies=(True,))
+        assumed = {number: self.hypothesis(number) for number in hypotheses}
+        for action in range(len(self.system.actions)):
+            growths = self.transition(action).growths
+            for overflows in overflow_conditions(self.theory, self.model, self.system, growths, variable):
+                answer = self._rule_out(overflows, assumed, core, query, time.perf_counter())
+                if answer.status != "yes":
+                    return None
+                core.update(answer.core)
+        return core
+
+    def _rule_out(
+        self, fails: BoolTerm, assumed: Mapping[int, BoolTerm], helpful: Set[int], query: Query, start: float
+    ) -> QueryAnswer:
+        """Refute one failure condition. Of many hypotheses, try the `helpful` ones first, with at most one other."""
+        if len(assumed) > MANY_HYPOTHESES:
+            exact, names = dataclasses.replace(query, is_exact=True), self.theory.symbol_names([fails])
+            shared = {number: len(names & self.theory.symbols_of(claim).names) for number, claim in assumed.items()}
+            others = sorted((n for n in assumed if shared[n] and n not in helpful), key=lambda n: -shared[n])
+            for extra in ((), *zip(others)):
+                subset = {number: assumed[number] for number in (*sorted(helpful), *extra)}
+                answer = self._refute([fails], subset, exact, start, quick=True, share=2 * NO_FAILURE_BUDGET)
+                if answer.status == "yes":
+                    return answer
+        return self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
 
     def _failure_conditions(self, action: int) -> dict[int | None, BoolTerm]:
         """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""

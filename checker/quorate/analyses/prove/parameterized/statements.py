@@ -6,8 +6,8 @@ so proofs remain sound.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
 import z3
@@ -36,6 +36,21 @@ from quorate.smt.values import CannotEncode
 
 
 @dataclass(frozen=True)
+class Growth:
+    """A write, or the construction of a record, that may exceed a capacity if `reached` holds.
+
+    `value` is the stored value, the added item or the record, and `old` the collection that an update changes.
+    `has_room` is the condition that a guard has just found a network below its capacity.
+    """
+
+    node: ir.Store | ir.Update | ir.Make
+    reached: BoolTerm
+    value: Value
+    old: Value = None
+    has_room: BoolTerm = False
+
+
+@dataclass(frozen=True)
 class ParameterizedStep:
     """The symbolic transition of an action: if `enabled` holds, it leads to the state `after`. `failures` has the
     conditions under which it may fail, by site (None if unknown), with loop variables free."""
@@ -43,14 +58,28 @@ class ParameterizedStep:
     enabled: BoolTerm
     after: list[Value]
     failures: tuple[tuple[int | None, BoolTerm], ...] = ()
+    growths: tuple[Growth, ...] = ()
 
 
 class ParameterizedExecutor(ParameterizedEvaluator):
-    """A symbolic executor for the body of the action `name`. It updates `states[0]` in place."""
+    """A symbolic executor for the body of the action `name`. It updates `states[0]` in place.
 
-    def __init__(self, theory: ModelTheory, system: ir.System, states: Sequence[list[Value]], name: str) -> None:
+    `limits` is the result of `find_network_limits`.
+    """
+
+    def __init__(
+        self,
+        theory: ModelTheory,
+        system: ir.System,
+        states: Sequence[list[Value]],
+        name: str,
+        limits: Mapping[int, int],
+    ) -> None:
         super().__init__(theory, system, states)
-        self.name = name
+        self.name, self.limits = name, limits
+        self.growths: list[Growth] = []
+        self._room: dict[int, BoolTerm] = {}
+        """By variable index, the condition that a network has passed its limit guard since it was last written."""
         self.writes: list[StateWrite] = []
         self.abstracted_count = 0
         self.failures: list[tuple[int | None, BoolTerm]] = []
@@ -68,17 +97,38 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             case ir.Store(target, value):
                 stored = self.storable(value)
                 self.write(target, lambda old: stored)
+                self._record_growth(node, stored)
             case ir.Update(target, operator, _):
                 arguments, kind = [self.storable(argument) for argument in node.arguments], target.type
                 item = arguments if isinstance(kind, SetType | BagType) else []
                 is_set_add = operator == "add" and isinstance(kind, SetType)
-                self.write(target, lambda old: self.apply_update(node, old, arguments), item, adds=is_set_add)
+                has_room = False if self.loop_depth else self._room.get(target.variable, False)
+
+                def update(old: Value) -> Value:
+                    self._record_growth(node, arguments[0] if arguments else None, old, has_room)
+                    return self.apply_update(node, old, arguments)
+
+                self.write(target, update, item, adds=is_set_add)
             case ir.Branch(condition, then, otherwise):
                 self.exec_branch(self.abstract_condition(condition), then, otherwise)
+            case ir.Guard() if id(node) in self.limits:
+                if not self.loop_depth:
+                    self._room[self.limits[id(node)]] = self.path_condition()
             case ir.Guard(kind, condition, site):
                 self.exec_guard(kind, self.abstract_condition(condition), site)
             case _:
                 super().exec_statement(node)
+
+    def evaluate(self, node: ir.Expr) -> Value:
+        value = super().evaluate(node)
+        if isinstance(node, ir.Make):
+            self._record_growth(node, value)
+        return value
+
+    def _record_growth(
+        self, node: ir.Store | ir.Update | ir.Make, value: Value, old: Value = None, has_room: BoolTerm = False
+    ) -> None:
+        self.growths.append(Growth(node, and_(self.running, self.path_condition()), value, old, has_room))
 
     def abstract_condition(self, node: ir.Expr) -> BoolTerm:
         """Encode a condition, and replace each operand that cannot be encoded with an unconstrained Boolean."""
@@ -165,6 +215,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             for step in target.path
         ]
         self.writes.append(StateWrite(target.variable, write_keys(kind, path, item), adds))
+        self._room.pop(target.variable, None)
         state, live = self.states[0], self.path_condition()
         old = state[target.variable]
         state[target.variable] = ite(live, self._replace_at_path(kind, old, path, update), old)
@@ -221,10 +272,12 @@ class ParameterizedExecutor(ParameterizedEvaluator):
         return memoize_last(membership)
 
 
-def encode_action(theory: ModelTheory, system: ir.System, number: int, before: list[Value]) -> ParameterizedStep:
+def encode_action(
+    theory: ModelTheory, system: ir.System, number: int, before: list[Value], limits: Mapping[int, int]
+) -> ParameterizedStep:
     """Encode the transition of action `number` from the state `before`. Raises CannotEncode if it is unsupported."""
     action, name = system.actions[number], f"{system.actions[number].name} {number}"
-    executor = ParameterizedExecutor(theory, system, [list(before), before], name)
+    executor = ParameterizedExecutor(theory, system, [list(before), before], name, limits)
     preconditions: list[BoolTerm] = []
     for position, choice in enumerate(action.choices):
         value = theory.encoding(choice.domain.type).unknown(f"{name}.{choice.name}")
@@ -244,4 +297,5 @@ def encode_action(theory: ModelTheory, system: ir.System, number: int, before: l
                 executor.states[0][action.receives] = executor.add_or_discard(kind, container, element, add=False)
     executor.exec_block(action.body)
     failures = tuple((site, and_(*preconditions, fails)) for site, fails in executor.failures)
-    return ParameterizedStep(and_(*preconditions, executor.running), executor.states[0], failures)
+    growths = tuple(replace(growth, reached=and_(*preconditions, growth.reached)) for growth in executor.growths)
+    return ParameterizedStep(and_(*preconditions, executor.running), executor.states[0], failures, growths)

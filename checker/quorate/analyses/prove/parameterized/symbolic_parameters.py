@@ -17,7 +17,7 @@ from quorate.compiler.ops import OPERATORS
 from quorate.data.errors import Diagnostic, LoadError, ParameterError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.collections import Bag, Map, Seq, Set
-from quorate.language.declarations import Declaration, Int, Node, Resolver
+from quorate.language.declarations import Declaration, Int, Node, Record, Resolver
 from quorate.language.model import Model
 from quorate.language.networks import Network, _fifo_type
 from quorate.language.params import BinaryExpression, Constant, Expression, Param, unknown_parameter
@@ -169,6 +169,10 @@ class SymbolicParameters(Resolver):
             kind = self._build_type(declaration)
             entry = self._cache[id(declaration)] = declaration, kind.with_name(kind.name or declaration.name)
         return entry[1]
+
+    def records_of(self, kind: Type) -> list[Record]:
+        """Return the declarations of the record or message type `kind`, which alone have its symbolic capacities."""
+        return [entry for entry, resolved in self._cache.values() if isinstance(entry, Record) and resolved == kind]
 
     def _build_type(self, declaration: Declaration) -> Type:
         match declaration:
