@@ -20,6 +20,7 @@ from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration
+from quorate.language.history.erasure import is_history_override
 from quorate.language.model import Model
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
@@ -63,7 +64,8 @@ class Fingerprinter:
 
     def fingerprint(self, *functions: Callable[..., Any], types: tuple[Type, ...] = ()) -> str:
         """Return the fingerprint of functions and of the `types` of their arguments."""
-        lines, closure = [canonical_type(types), *self._describe_enums()], DependencyClosure(list(functions))
+        lines, closure = [canonical_type(types), *self._describe_enums()], DependencyClosure([])
+        closure.functions += map(self._without_history, functions)
         done, seen = 0, set[tuple[int, str]]()
         while True:
             for function in itertools.islice(closure.functions, done, None):  # the list grows
@@ -85,6 +87,18 @@ class Fingerprinter:
     def argument_types(self, action: Action) -> list[Type]:
         """List the types of an action's arguments in signature order, because that order is part of its source."""
         return [action.arguments[name] for name in action.arg_names if name in action.arguments]
+
+    def _without_history(self, function: Any) -> Any:
+        """Return the inherited method if `function` is an override that only adds omitted history updates."""
+        if not self._adds_only_history(function):
+            return function
+        members = (vars(base).get(function.__name__) for base in self.model._declaring_classes())
+        chain = [defined for member in members for defined in _unwrap_functions(member)]
+        inherited = chain[chain.index(function) + 1 :] if function in chain else []
+        return self._without_history(inherited[0]) if inherited else function
+
+    def _adds_only_history(self, member: Any) -> bool:
+        return not self.model._keeps_history and is_history_override(member)
 
     def _describe_function(self, function: FunctionType, closure: DependencyClosure) -> list[str]:
         """Describe a function's source, and the value of each name that it uses."""
@@ -132,7 +146,7 @@ class Fingerprinter:
             yield name, self.model.types[name]
             return
         for base in self.model._declaring_classes():
-            if name in vars(base):
+            if name in vars(base) and not self._adds_only_history(vars(base)[name]):
                 yield name, vars(base)[name]
 
     def _describe_value(self, value: Any, closure: DependencyClosure) -> str:

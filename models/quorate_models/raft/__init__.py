@@ -1,9 +1,9 @@
 """Raft in layers (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014).
 
 Read the layers in this order: `elections`, `replication`, `state_machine`, `messages`. The last defines the model
-`raft`, and `bugs` has bugs from real implementations. `disk`, `membership` and `reads` extend the same layers, each
-with its own broken variants. `prevote`, `progress` and the model `raft-liveness` check liveness. `figure2` adds
-invariants for the individual rules of the paper's figure 2.
+`raft`, and `bugs` has bugs from real implementations. `history` has the history variables of the proof. `disk`,
+`membership` and `reads` extend the same layers, each with its own broken variants. `prevote`, `progress` and the model
+`raft-liveness` check liveness. `figure2` adds invariants for the individual rules of the paper's figure 2.
 """
 
 from quorate_models.raft.bugs import (

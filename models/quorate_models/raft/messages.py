@@ -26,8 +26,8 @@ from quorate_invariants.raft_clients import (
     write_acknowledged,
 )
 from quorate_invariants.raft_witnesses import logs_conflict
+from quorate_models.raft.history import TermHistory
 from quorate_models.raft.replication import Replication
-from quorate_models.raft.state_machine import StateMachines
 
 
 class Order(Enum):
@@ -37,7 +37,7 @@ class Order(Enum):
     FIFO = "fifo"
 
 
-class Raft(StateMachines):
+class Raft(TermHistory):
     """Servers elect a leader, which replicates a log of client requests to their state machines.
 
     The model is built in layers that can be read separately: `elections`, `replication`, `state_machine`, and here the

@@ -114,6 +114,9 @@ def prove(
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)
     # Invariants that are not goals can still serve as hypotheses.
     invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
+    # A shared property gets its `uses` for this model from an equal entry of `lemmas`.
+    with_uses = {prop: prop for prop in model._property_list("lemmas") if prop.uses is not None}
+    goals, invariants = ([with_uses.get(prop, prop) for prop in group] for group in (goals, invariants))
     candidates = list(dict.fromkeys([*goals, *helpers, *invariants]))
     _check_lemma_names(model, without, candidates)
     check_uses(type(model), candidates)

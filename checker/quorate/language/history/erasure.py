@@ -36,6 +36,17 @@ def history_lines(member: Any) -> set[int]:
     return {line for node in statements for line in range(node.lineno, (node.end_lineno or node.lineno) + 1)}
 
 
+def is_history_override(member: Any) -> bool:
+    """Return True for a method that, without its history updates, only passes its arguments on to `super()`."""
+    function = method_function(member)
+    tree = None if function is None else function_tree(function)
+    if function is None or tree is None or not any(map(is_history_block, tree.body)) or function.__defaults__:
+        return False
+    body = tree.body[ast.get_docstring(tree) is not None :]
+    call = f"super().{tree.name}({', '.join(parameter.arg for parameter in tree.args.args[1:])})"
+    return [ast.unparse(statement) for statement in body if not is_history_block(statement)] == [call]
+
+
 def wrap_history_updates(model: Any) -> None:
     """Rewrite the methods that a model class defines, in place. Inherited methods are already rewritten."""
     effects = EffectAnalysis(model)

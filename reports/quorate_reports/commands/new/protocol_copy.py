@@ -65,7 +65,7 @@ def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
         elif data:
             (check,) = data["check"]
             model = find_model(check["model"]) if split_spec(check["model"])[0] == name else None
-            if model is not None and model.expected is None and _is_small_passing_check(check):
+            if model is not None and model.expected is None and _suits_a_copy(check, model):
                 models.append(model)
                 paragraphs.append(_rewrite_check(paragraph, model))
     if not models:
@@ -73,8 +73,10 @@ def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
     return "\n\n".join(paragraphs) + "\n", models
 
 
-def _is_small_passing_check(check: Mapping[str, object]) -> bool:
-    return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big"
+def _suits_a_copy(check: Mapping[str, object], model: type[Model]) -> bool:
+    """Return True for a small passing check. A proof with history is left out: a harmless edit can invalidate it."""
+    is_fragile = check.get("engine") == "prove" and model._has_history
+    return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big" and not is_fragile
 
 
 def _rewrite_check(paragraph: str, model: type[Model]) -> str:

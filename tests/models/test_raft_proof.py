@@ -1,0 +1,76 @@
+"""The proof of `raft` at every size. The suite, which the README test runs, proves the five properties of figure 3."""
+
+import json
+
+import pytest
+
+import quorate
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.prove.parameterized.prover import prove_parameterized
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import Exit
+from quorate_models.raft import DoubleVote, Raft, bugs
+from quorate_models.raft.history import TermHistory
+from quorate_models.raft.state_machine import StateMachines
+from quorate_reports.cli.app import run
+from quorate_reports.commands.new.protocol_copy import protocol_files
+
+SIZES = ["servers", "values", "max_term", "max_log", "crashes", "in_flight"]
+FIGURE_3 = ["election_safety", "leader_append_only", "log_matching", "leader_completeness", "state_machine_safety"]
+BROKEN = [model for model in vars(bugs).values() if isinstance(model, type) and model.expected is not None]
+VARIANTS = [model for model in BROKEN if model.expected.property in FIGURE_3]
+
+
+def prove_for_any(model, name, query_time):
+    # The entries of `lemmas` carry the properties' `uses`.
+    goal = {prop.name: prop for prop in (*model.model_properties(), *model.lemmas)}[name]
+    return prove_parameterized(
+        ModelBuild(model()).with_history(), [goal], model.model_lemmas(), SIZES,
+        query_time=query_time, workers=1, stopped=lambda: False, report=lambda line: None,
+    )  # fmt: skip
+
+
+@pytest.mark.full
+def test_copy_is_proved_without_assumptions(tmp_path, monkeypatch, capsys):
+    for path, text in protocol_files("raft").items():
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text, encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    assert run(["prove", "./raft", "--format", "json", *(f"-p{name}=any" for name in SIZES)]) == Exit.HOLDS
+    report = json.loads(capsys.readouterr().out)
+    assert {prop["name"] for prop in report["properties"]} >= set(FIGURE_3)
+    assert report["possible_failures"] == []
+    assert all(bound["lifted_by"] for bound in report["bounds"])
+
+
+@pytest.mark.parametrize(
+    "model",
+    [pytest.param(model, marks=pytest.mark.slow if model is DoubleVote else pytest.mark.full) for model in VARIANTS],
+)
+def test_violated_property_of_a_variant_is_not_proved(model):
+    result = prove_for_any(model, model.expected.property, query_time=2 if model is DoubleVote else 20)
+    assert not result.unsupported
+    assert not result.goals
+    assert result.gaps
+
+
+@pytest.mark.parametrize(
+    "parameters",
+    [
+        pytest.param({"servers": 2, "max_term": 2, "max_log": 2, "in_flight": 1}, marks=pytest.mark.slow),
+        pytest.param({"max_term": 2, "max_log": 2, "in_flight": 1, "crashes": 0}, marks=pytest.mark.full),
+    ],
+)
+def test_lemmas_hold_in_a_search(parameters):
+    names = [lemma.name for lemma in Raft.model_lemmas()]
+    result = quorate.check(Raft(**parameters), properties=names)
+    assert result.verdict.name == "holds within bounds"
+    assert {prop.name for prop in result.properties} >= set(names)
+
+
+@pytest.mark.slow
+def test_history_does_not_invalidate_a_stored_search():
+    plain, extended = (
+        compute_resume_key(model, ModelBuild(model).system(()), (), {}) for model in (StateMachines(), TermHistory())
+    )
+    assert extended | {"model": "StateMachines"} == plain
