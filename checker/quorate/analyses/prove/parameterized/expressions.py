@@ -16,7 +16,7 @@ from quorate.analyses.prove.parameterized.cardinality import (
     count_to_term,
     encode_sum,
 )
-from quorate.analyses.prove.parameterized.fifo_channels import find_queues
+from quorate.analyses.prove.parameterized.fifo_channels import find_queues, queued_messages
 from quorate.analyses.prove.parameterized.instantiation_hints import for_all_offsets
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH, SymbolicParameters
@@ -369,6 +369,9 @@ class ParameterizedEvaluator(SymbolicExecutor):
             return
         collection_type: Any = kind.value_type if isinstance(kind, MapType) else kind
         elem = collection_type.element
+        if isinstance(kind, MapType) and not _is_enumerable(self.theory, elem):
+            yield from queued_messages(self.theory, kind, value, option)
+            return
         for variables, guard, item in self.theory.encoding(elem if option is None else elem.options[option]).shapes():
             message = item if option is None else TaggedRecord(option, item)
             if isinstance(kind, MapType):

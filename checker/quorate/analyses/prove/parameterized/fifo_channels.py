@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+import z3
+
 from quorate.analyses.prove.parameterized import sequences
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.values import SymbolicSeq, TaggedRecord, Value, ite, variants
+from quorate.analyses.prove.parameterized.values import SymbolicSeq, TaggedRecord, Value, fresh_var, ite, variants
 from quorate.language.types import MapType, UnionType
 from quorate.smt.terms import BoolTerm, and_, int_lt
 
@@ -25,6 +27,22 @@ def find_queues(
             ends = {end: record.fields[end] for end in ("src", "dst")}
             link = TaggedRecord(next(n for n, alt in enumerate(kind.key_type.options) if alt.fields == ends), link)
         yield guard, TaggedRecord(tag, fields), link, network(link)
+
+
+def queued_messages(
+    theory: ModelTheory, kind: MapType, network: Value, option: int | None
+) -> Iterator[tuple[list[Any], BoolTerm, Value, int]]:
+    """Yield the bound variables, guard, value and multiplicity of a queued message, of variant `option` if given.
+
+    The variables are a link and a position. Quantifying over a message's fields would need a term for each nested
+    collection, which the head of a queue does not provide.
+    """
+    for variables, is_link, link in theory.encoding(kind.key_type).shapes():
+        queue, index = network(link), fresh_var("place", z3.IntSort())
+        for has_tag, tag, fields in variants(queue.at(index)):
+            if option in (None, tag):
+                guard = and_(is_link, sequences.in_bounds(queue, index), has_tag)
+                yield [*variables, index], guard, TaggedRecord(tag, fields) if option is None else fields, 1
 
 
 def encode_receive(theory: ModelTheory, kind: MapType, network: Value, message: TaggedRecord) -> tuple[BoolTerm, Value]:

@@ -118,12 +118,16 @@ def prove_parameterized(
 
     A proof for any number of nodes covers a fixed number too, and is usually easier for z3. The first attempt therefore
     makes all node counts symbolic; they keep their concrete values only if that proves at least as many goals.
+    Lemmas with `uses` are tuned to one encoding, so with them the first attempt makes every integer parameter symbolic.
     """
     names = tuple(parameters)
     attempt = partial(
         _attempt_proof, build, goals, lemmas, query_time=query_time, workers=workers, stopped=stopped, report=report
     )
-    result = attempt(tuple(dict.fromkeys([*names, *node_count_parameters(build.model)])))
+    symbolic = [*names, *node_count_parameters(build.model)]
+    if any(lemma.uses is not None for lemma in lemmas):
+        symbolic += (name for name, parameter in build.model.parameters().items() if parameter.choices is None)
+    result = attempt(tuple(dict.fromkeys(symbolic)))
     if len(result.goals) < len(goals) and len(result.parameters) > len(names):
         result = max(attempt(names), result, key=lambda candidate: len(candidate.goals))
     return dataclasses.replace(result, parameters=names)
