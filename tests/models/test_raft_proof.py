@@ -31,12 +31,14 @@ def prove_for_any(model, name, query_time):
 
 
 @pytest.mark.full
-def test_copy_is_proved_without_assumptions(tmp_path, monkeypatch, capsys):
+@pytest.mark.parametrize("order", ["any", "fifo"])
+def test_copy_is_proved_without_assumptions(order, tmp_path, monkeypatch, capsys):
     for path, text in protocol_files("raft").items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
-    assert run(["prove", "./raft", "--format", "json", *(f"-p{name}=any" for name in SIZES)]) == Exit.HOLDS
+    parameters = [f"-p{name}=any" for name in SIZES]
+    assert run(["prove", "./raft", "--format", "json", "-p", f"order={order}", *parameters]) == Exit.HOLDS
     report = json.loads(capsys.readouterr().out)
     assert {prop["name"] for prop in report["properties"]} >= set(FIGURE_3)
     assert report["possible_failures"] == []

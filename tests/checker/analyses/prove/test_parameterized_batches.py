@@ -10,6 +10,7 @@ from quorate import (
     Message,
     Model,
     Network,
+    Node,
     Param,
     Seq,
     action,
@@ -90,6 +91,32 @@ class CountsMessages(Batches):
     properties = [few_in_flight]
 
 
+class QueuedBatches(Model):
+    longest = Bound(3, minimum=1)
+    in_flight = Param(2, minimum=1)
+    Peer = Node(2)
+    Batch = Message(src=Peer, dst=Peer, items=Seq(Bool(), longest))
+    network = Network(Batch, order="fifo", capacity=in_flight)
+    bad = Bool(init=False)
+    item = False
+
+    properties = [nothing_bad_is_stored]
+    lemmas = [nothing_bad_is_sent]
+
+    @action(i=Peer, j=Peer)
+    def give(self, i, j):
+        within(len(self.network) < self.in_flight)
+        self.network.send(self.Batch(src=i, dst=j, items=(self.item,)))
+
+    @receive(Batch)
+    def take(self, m):
+        self.bad = any(item for item in m.items)
+
+
+class QueuesBadItem(QueuedBatches):
+    item = True
+
+
 class Window(Model):
     """A flag is set if `part` occurs in `log` at some offset."""
 
@@ -145,7 +172,7 @@ def prove_for_any(model):
     )  # fmt: skip
 
 
-@pytest.mark.parametrize("model", [Batches, Window])
+@pytest.mark.parametrize("model", [Batches, QueuedBatches, Window])
 def test_proof_needs_no_assumption(model):
     result = prove_for_any(model)
     assert len(result.goals) == 1
@@ -153,7 +180,7 @@ def test_proof_needs_no_assumption(model):
     assert all(bound.lifted_by for bound in result.assumptions.bounds if "in_flight" in bound.condition)
 
 
-@pytest.mark.parametrize("model", [SendsBadItem, SkipsLastItem])
+@pytest.mark.parametrize("model", [SendsBadItem, QueuesBadItem, SkipsLastItem])
 def test_violated_property_is_not_proved(model):
     assert isinstance(quorate.check(model).verdict, Violated)
     assert not prove_for_any(model).goals
