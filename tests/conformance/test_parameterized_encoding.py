@@ -18,6 +18,7 @@ from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
+from quorate.language.model import with_history
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 randoms = st.randoms(use_true_random=True)
@@ -28,6 +29,7 @@ LARGER = ["raft-election", "gossip-rounds", "paxos", "voting", "membership", "ra
 
 def validated(model, work):
     """Validate each encodable property. Return the comparison counts, or None if an action cannot be encoded."""
+    model = with_history(model)
     free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
     listed = [*model.model_properties(), *model.model_lemmas()]
     properties = [prop for prop in listed if prop.kind in ("invariant", "step_invariant")]
@@ -52,6 +54,12 @@ def assert_fully_validated(model):
 @pytest.mark.parametrize("name", [*MODELS, *(pytest.param(name, marks=pytest.mark.full) for name in LARGER)])
 def test_encoding_matches_python_on_bundled_models(name):
     assert_fully_validated(find_model(name)())
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("order", ["any", "fifo"])
+def test_encoding_matches_python_on_raft_with_history(order):
+    assert_fully_validated(find_model("raft")(order=order))
 
 
 class Transfers(Model):

@@ -7,9 +7,11 @@ import pytest
 import quorate
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
-from quorate_models.raft import DoubleVote, Raft, bugs
+from quorate_models.raft import CommitsOlderTerms, DoubleVote, Raft, bugs
 from quorate_models.raft.history import TermHistory
 from quorate_models.raft.state_machine import StateMachines
 from quorate_reports.cli.app import run
@@ -21,12 +23,12 @@ BROKEN = [model for model in vars(bugs).values() if isinstance(model, type) and 
 VARIANTS = [model for model in BROKEN if model.expected.property in FIGURE_3]
 
 
-def prove_for_any(model, name, query_time):
+def prove_for_any(model, name):
     # The entries of `lemmas` carry the properties' `uses`.
     goal = {prop.name: prop for prop in (*model.model_properties(), *model.lemmas)}[name]
     return prove_parameterized(
         ModelBuild(model()).with_history(), [goal], model.model_lemmas(), SIZES,
-        query_time=query_time, workers=1, stopped=lambda: False, report=lambda line: None,
+        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
     )  # fmt: skip
 
 
@@ -45,12 +47,10 @@ def test_copy_is_proved_without_assumptions(order, tmp_path, monkeypatch, capsys
     assert all(bound["lifted_by"] for bound in report["bounds"])
 
 
-@pytest.mark.parametrize(
-    "model",
-    [pytest.param(model, marks=pytest.mark.slow if model is DoubleVote else pytest.mark.full) for model in VARIANTS],
-)
+@pytest.mark.full
+@pytest.mark.parametrize("model", VARIANTS)
 def test_violated_property_of_a_variant_is_not_proved(model):
-    result = prove_for_any(model, model.expected.property, query_time=2 if model is DoubleVote else 20)
+    result = prove_for_any(model, model.expected.property)
     assert not result.unsupported
     assert not result.goals
     assert result.gaps
@@ -76,3 +76,22 @@ def test_history_does_not_invalidate_a_stored_search():
         compute_resume_key(model, ModelBuild(model).system(()), (), {}) for model in (StateMachines(), TermHistory())
     )
     assert extended | {"model": "StateMachines"} == plain
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("variant", "lemma", "action"),
+    [
+        (DoubleVote, "counted_votes_were_cast", "request_vote"),
+        (CommitsOlderTerms, "committed_ends_in_own_term", "advance_commit_index"),
+    ],
+)
+def test_bug_breaks_a_proof_step_that_raft_passes(variant, lemma, action):
+    statuses = []
+    for model in (Raft, variant):
+        by_name = {prop.name: prop for prop in model.model_lemmas()}
+        needed = [by_name[name] for name in (lemma, *by_name[lemma].used_names)]
+        solver = ParameterizedSolver(ModelBuild(model()).with_history(), needed, SIZES)
+        step = [item.name for item in solver.system.actions].index(action)
+        statuses.append(solver.answer(Query("step", 0, step, tuple(range(len(needed))), strategies=(True,))).status)
+    assert statuses == ["yes", "unknown"]
