@@ -15,6 +15,12 @@ from quorate.language.state import State, Transition
 def replay_processes(model: Model, run: Execution) -> None:
     """Drive the model's generators along an execution. Raises InternalError if one disagrees with its derived step."""
     processes = {name: member for name, member in model._declared.items() if isinstance(member, Process)}
+    if model._has_history and not model._keeps_history:
+        # Imported lazily because most models have no history.
+        from quorate.language.history.effects import reads_history
+
+        # Only the derived steps skip history updates, so these generators cannot run without the history.
+        processes = {name: item for name, item in processes.items() if not reads_history(type(model), [item.body])}
     if processes:
         generators, before = GeneratorReplay(model, processes), run.start
         for step in run.steps:

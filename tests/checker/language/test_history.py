@@ -318,6 +318,18 @@ def test_history_in_a_process_survives_crashes():
     assert "started" not in pickle.loads(pickle.dumps(Workers())).variables
 
 
+class ExclusiveWorkers(Workers):
+    @invariant
+    def one_is_busy(self):
+        return sum(self.busy[w] for w in self.Worker) <= 1
+
+
+@pytest.mark.slow
+def test_counterexample_passes_through_a_process_that_updates_history():
+    trace = check(ExclusiveWorkers).assert_violates("one_is_busy").trace
+    assert len(trace) == 3
+
+
 class Overflowing(Model):
     """The history overflows on the second step, which hides the violation on the third from the induction."""
 
