@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.statements import Growth
+from quorate.analyses.prove.parameterized.statements import CapacityCheck
 from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.compiler import ir
@@ -63,7 +63,7 @@ def _nested_types(kind: Type) -> Iterator[Type]:
 
 
 def overflow_conditions(
-    theory: ModelTheory, model: Model, system: ir.System, growths: Iterable[Growth], variable: str
+    theory: ModelTheory, model: Model, system: ir.System, growths: Iterable[CapacityCheck], variable: str
 ) -> Iterator[BoolTerm]:
     """Yield conditions of which one holds if a step exceeds a capacity in `variable`, or in a record that it builds.
 
@@ -87,7 +87,9 @@ def overflow_conditions(
             yield exists(free_variables(condition), condition)
 
 
-def _exceeds_in_write(theory: ModelTheory, root: Declaration, write: ir.Store | ir.Update, growth: Growth) -> BoolTerm:
+def _exceeds_in_write(
+    theory: ModelTheory, root: Declaration, write: ir.Store | ir.Update, growth: CapacityCheck
+) -> BoolTerm:
     if isinstance(write, ir.Update) and write.operator in SHRINKING_UPDATES:
         return False
     if isinstance(root, Network):

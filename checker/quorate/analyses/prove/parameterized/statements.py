@@ -36,7 +36,7 @@ from quorate.smt.values import CannotEncode
 
 
 @dataclass(frozen=True)
-class Growth:
+class CapacityCheck:
     """A write, or the construction of a record, that may exceed a capacity if `reached` holds.
 
     `value` is the stored value, the added item or the record, and `old` the collection that an update changes.
@@ -58,7 +58,7 @@ class ParameterizedStep:
     enabled: BoolTerm
     after: list[Value]
     failures: tuple[tuple[int | None, BoolTerm], ...] = ()
-    growths: tuple[Growth, ...] = ()
+    growths: tuple[CapacityCheck, ...] = ()
 
 
 class ParameterizedExecutor(ParameterizedEvaluator):
@@ -77,7 +77,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
     ) -> None:
         super().__init__(theory, system, states)
         self.name, self.limits = name, limits
-        self.growths: list[Growth] = []
+        self.growths: list[CapacityCheck] = []
         self._room: dict[int, BoolTerm] = {}
         """By variable index, the condition that a network has passed its limit guard since it was last written."""
         self.writes: list[StateWrite] = []
@@ -128,7 +128,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
     def _record_growth(
         self, node: ir.Store | ir.Update | ir.Make, value: Value, old: Value = None, has_room: BoolTerm = False
     ) -> None:
-        self.growths.append(Growth(node, and_(self.running, self.path_condition()), value, old, has_room))
+        self.growths.append(CapacityCheck(node, and_(self.running, self.path_condition()), value, old, has_room))
 
     def abstract_condition(self, node: ir.Expr) -> BoolTerm:
         """Encode a condition, and replace each operand that cannot be encoded with an unconstrained Boolean."""
