@@ -3,7 +3,8 @@
     python benchmarks/reach.py [--max-time TIME] [--max-memory SIZE]
 
 The limits apply to the unreduced searches. Each run starts with an empty cache, so its time includes compilation and
-the analysis. A reduced check stores the states of one search at a time; the table shows their sum.
+the analysis. A reduced check stores the states of one search at a time; the table shows their sum. The last line is a
+liveness check under symmetry reduction.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ CHECKS = {
     "`raft`, 5 servers: all five properties": LargeSearch("raft", RAFT_5, (*RAFT_SAFETY, "leader_append_only")),
     "`paxos`, 7 acceptors, 3 ballots: agreement": LargeSearch("paxos", {"acceptors": 7, "ballots": 3}, ("agreement",)),
 }
+LIVENESS = LargeSearch("anti-entropy", {"nodes": 7})
 
 
 def measure(search: LargeSearch, *options: str) -> list[str]:
@@ -44,6 +46,10 @@ def main() -> None:
     for title, search in CHECKS.items():
         unreduced = measure(search, "--max-time", limits.max_time, "--max-memory", limits.max_memory)
         print(f"| {' | '.join([title, *unreduced, *measure(search, '--reduce')])} |", flush=True)
+    with tempfile.TemporaryDirectory() as cache:
+        run = command(*LIVENESS.arguments, "--threads", "1", cache=Path(cache), every_state=False)
+    states, stored = run.report["states"]["distinct"], run.report["symmetry"]["kept"]
+    print(f"\n`anti-entropy`, 7 nodes: {stored:,} of {states:,} states stored, {run.processor:.1f} CPU seconds")
 
 
 if __name__ == "__main__":

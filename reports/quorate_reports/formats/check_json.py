@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.data.reasons.advice import AdviceNote, describe_note
+from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult, Symmetry
 from quorate.data.trace import Data
 from quorate.data.verdict import Cut, Inconclusive, Vacuous, Verdict, Violated
@@ -119,7 +120,11 @@ def _symmetry_to_data(sym: Symmetry | None) -> dict[str, Any] | None:
     if sym is None:
         return None
     data = {"nodes": list(sym.nodes), "kept": sym.kept, "reason": sym.reason}
-    return {**data, "full_graph": {use.name: use.reason for use in sym.full_graph}} if sym.full_graph else data
+    return (
+        {**data, "full_graph": {use.name: describe_full_graph_use(use) for use in sym.full_graph}}
+        if sym.full_graph
+        else data
+    )
 
 
 def _reduction_to_data(result: CheckResult) -> dict[str, Any] | None:

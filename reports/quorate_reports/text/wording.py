@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
+from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import Symmetry, UncaughtError, Walks
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Trace
 from quorate.data.verdict import (
@@ -244,7 +245,7 @@ def format_full_graph_uses(symmetry: Symmetry) -> list[str]:
     names: dict[str, dict[str, None]] = {}
     for use in symmetry.full_graph:
         # The instances of a per-node property share one entry.
-        names.setdefault(use.reason, {})[printable(use.name.partition("(")[0])] = None
+        names.setdefault(describe_full_graph_use(use), {})[printable(use.name.partition("(")[0])] = None
     return [f"No symmetry reduction for {join_names(list(group))}: {reason}" for reason, group in names.items()]
 
 

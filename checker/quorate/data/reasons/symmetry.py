@@ -109,9 +109,9 @@ class FullGraphUse:
     name: str
     cause: FullGraphCause
 
-    @property
-    def reason(self) -> str:
-        return _FULL_GRAPH_CAUSES[self.cause]
+
+def describe_full_graph_use(use: FullGraphUse) -> str:
+    return _FULL_GRAPH_CAUSES[use.cause]
 
 
 def describe_reason(reason: NoSymmetryReason) -> str:

@@ -11,6 +11,7 @@ from markupsafe import Markup
 from quorate.data.errors import join_names
 from quorate.data.reasons.advice import AdviceNote, describe_note
 from quorate.data.reasons.inconclusive import StoppedAtFault, StoppedAtViolation
+from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
@@ -195,7 +196,9 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     if result.symmetry is not None and result.symmetry.nodes:
         nodes = printable(join_names(result.symmetry.nodes))
         rows.append(("states stored", f"{result.symmetry.kept:,}", f"symmetry reduction over {nodes}"))
-        rows += [("not reduced", printable(use.name), use.reason) for use in result.symmetry.full_graph]
+        rows += [
+            ("not reduced", printable(use.name), describe_full_graph_use(use)) for use in result.symmetry.full_graph
+        ]
     audit = result.audit
     if audit is not None:
         scope = "all" if audit.all else "a sample"
