@@ -121,6 +121,7 @@ benchmark: $(RUNTIME)
 	@$(BIN)/python benchmarks/costs.py
 	@$(BIN)/python benchmarks/proofs.py
 	@$(BIN)/python benchmarks/liveness.py
+	@$(BIN)/python benchmarks/reach.py
 
 wheel: $(DEV)
 	@rm -rf dist
