@@ -6,10 +6,10 @@ branding:
 
 inputs:
   suite:
-    description: The suite file to run. Defaults to quorate.toml or pyproject.toml.
+    description: The suite file to run. Defaults to quorate.toml or pyproject.toml. Optional if receipts are given.
     default: ""
   receipts:
-    description: "Models to write a receipt for, one per line with options: orders.py --code tests/test_shop.py"
+    description: "Models to write a receipt for, one per line with options: orders.py --code tests/test_shop.py. Quote a path that contains spaces."
     default: ""
 
 runs:
@@ -24,19 +24,49 @@ runs:
         SUITE: ${{ inputs.suite }}
         RECEIPTS: ${{ inputs.receipts }}
       run: |
-        code=0
-        quorate test ${SUITE:+"$SUITE"} || code=$?
-        while read -r -a words; do
-          if [ ${#words[@]} -gt 0 ]; then
-            quorate receipt "${words[@]}" --format markdown >> "$GITHUB_STEP_SUMMARY" || code=$?
-            echo >> "$GITHUB_STEP_SUMMARY"
+        code=0 omitted=0 section=$(mktemp)
+        trap 'rm -f "$section" "$section.words"' EXIT
+        touch "$GITHUB_STEP_SUMMARY"
+
+        # GitHub discards a summary above 1 MiB, so a section that does not fit goes to the log.
+        add_section() {
+          if (( $(wc -c < "$GITHUB_STEP_SUMMARY") + $(wc -c < "$section") <= 1000000 )); then
+            { cat "$section"; echo; } >> "$GITHUB_STEP_SUMMARY"
+          else
+            omitted=$((omitted + 1))
+            cat "$section"
           fi
+        }
+
+        quorate test ${SUITE:+"$SUITE"} 2> "$section" || code=$?
+        if [[ $code = 2 && -z $SUITE && $RECEIPTS = *[![:space:]]* ]] && grep -q 'no suite found' "$section"; then
+          code=0
+          echo 'The project has no suite, so only the receipts are checked.'
+        else
+          cat "$section" >&2
+        fi
+
+        while IFS= read -r line; do
+          [[ $line = *[![:space:]]* ]] || continue
+          # xargs honors quotes and backslashes, and expands nothing.
+          if ! xargs printf '%s\0' <<< "${line%$'\r'}" > "$section.words"; then
+            echo "error: this line of receipts has an unmatched quote: $line" >&2
+            code=2
+            continue
+          fi
+          words=()
+          while IFS= read -r -d '' word; do words+=("$word"); done < "$section.words"
+          quorate receipt "${words[@]}" --format markdown < /dev/null > "$section" || code=$?
+          add_section
         done <<< "$RECEIPTS"
+
         for trace in quorate-out/*/*.trace.json quorate-out/*.trace.json; do
-          if [ -f "$trace" ]; then
-            printf '\n**%s**\n\n```mermaid\n' "$(basename "$trace" .trace.json)" >> "$GITHUB_STEP_SUMMARY"
-            quorate show "$trace" --format mermaid >> "$GITHUB_STEP_SUMMARY" || true
-            printf '```\n' >> "$GITHUB_STEP_SUMMARY"
+          if [ -f "$trace" ] && diagram=$(quorate show "$trace" --format mermaid); then
+            printf '**%s**\n\n```mermaid\n%s\n```\n' "$(basename "$trace" .trace.json)" "$diagram" > "$section"
+            add_section
           fi
         done
+        if (( omitted > 0 )); then
+          echo "Receipts and diagrams that exceed the size limit of this summary are in the log: $omitted." >> "$GITHUB_STEP_SUMMARY"
+        fi
         exit $code

@@ -10,27 +10,93 @@ import pytest
 
 yaml = pytest.importorskip("yaml")
 
+SUMMARY_LIMIT = 1024 * 1024
 
-@pytest.mark.slow
-def test_counterexample_diagram_appears_in_job_summary(repository, tmp_path, quorate, monkeypatch):
+
+@pytest.fixture
+def run_action(repository, tmp_path, monkeypatch):
+    """A function that runs the action in `tmp_path`, and returns the finished process and the job summary."""
     if shutil.which("bash") is None:
         pytest.skip("there is no bash")
-    action = yaml.safe_load((repository / "action.yml").read_text())
-    install, check = action["runs"]["steps"]
+    install, check = yaml.safe_load((repository / "action.yml").read_text())["runs"]["steps"]
     assert "GITHUB_ACTION_PATH" in install["run"]
     monkeypatch.chdir(tmp_path)
+
+    def run(receipts):
+        summary = tmp_path / "summary.md"
+        inputs = {"SUITE": "", "RECEIPTS": receipts}
+        assert inputs.keys() == check["env"].keys()
+        path = os.pathsep.join([str(tmp_path / "bin"), str(Path(sys.executable).parent), os.environ["PATH"]])
+        done = subprocess.run(
+            ["bash", "-e", "-o", "pipefail", "-c", check["run"]],
+            env=os.environ | inputs | {"PATH": path, "GITHUB_STEP_SUMMARY": str(summary)},
+            capture_output=True, text=True, check=False,
+        )  # fmt: skip
+        return done, summary.read_text()
+
+    return run
+
+
+def install_fake_quorate(script):
+    command = Path("bin/quorate")
+    command.parent.mkdir()
+    command.write_text(f"#!/bin/sh\n{script}\n")
+    command.chmod(0o755)
+
+
+@pytest.mark.slow
+def test_counterexample_diagram_appears_in_job_summary(run_action, quorate):
     assert quorate("new", "jobs.py").code == 0
     Path("quorate.toml").write_text('[[check]]\nmodel = "jobs.py"\nverdict = "holds"\n')
-    summary = tmp_path / "summary.md"
-    variables = {"SUITE": "", "RECEIPTS": "jobs.py\n\n", "GITHUB_STEP_SUMMARY": str(summary)}
-    assert variables.keys() - {"GITHUB_STEP_SUMMARY"} == check["env"].keys()
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    done = subprocess.run(
-        ["bash", "-e", "-o", "pipefail", "-c", check["run"]],
-        env=os.environ | variables | {"PATH": path}, capture_output=True, text=True, check=False,
-    )  # fmt: skip
+    done, markdown = run_action("jobs.py\n\n")
     assert done.returncode == 12, done.stderr
     assert "charged_once" in done.stdout
-    markdown = summary.read_text()
-    assert "charged_once fails after 5 steps" in markdown
+    assert "fails after 5 steps" in markdown
     assert "```mermaid\nsequenceDiagram" in markdown
+
+
+@pytest.mark.slow
+def test_receipt_of_a_quoted_path_needs_no_suite(run_action, quorate):
+    Path("my models").mkdir()
+    assert quorate("new", "my models/jobs.py").code == 0
+    assert quorate("mend", "my models/jobs.py", "--apply", "1").code == 0
+    done, markdown = run_action('"my models/jobs.py"')
+    assert done.returncode == 0, done.stderr
+    assert "holds in" in markdown
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("suite", "receipts", "error"), [(None, " \n", "no suite found"), ("[", "'", "not valid TOML")]
+)
+def test_fails_with_nothing_to_check_or_a_broken_suite(run_action, suite, receipts, error):
+    if suite is not None:
+        Path("quorate.toml").write_text(suite)
+    done, _ = run_action(receipts)
+    assert done.returncode == 2
+    assert error in done.stderr
+
+
+def test_quotes_group_words_and_nothing_is_expanded(run_action):
+    install_fake_quorate('printf "<%s>" "$@"')
+    done, markdown = run_action("""'a b.py' --code "c d.py" e\\ f $HOME *\r\n"unclosed.py\nlast.py""")
+    assert markdown.splitlines() == [
+        "<receipt><a b.py><--code><c d.py><e f><$HOME><*><--format><markdown>",
+        "<receipt><last.py><--format><markdown>",
+    ]
+    assert done.returncode == 2
+    assert 'unmatched quote: "unclosed.py' in done.stderr
+
+
+def test_sections_beyond_the_size_limit_go_to_the_log(run_action):
+    install_fake_quorate('if [ "$1" != test ]; then echo "start $2"; printf "%0400000d\\n" 0; echo "end $2"; fi')
+    Path("quorate-out").mkdir()
+    Path("quorate-out/large.trace.json").touch()
+    done, markdown = run_action("a.py\nb.py\nc.py")
+    assert done.returncode == 0, done.stderr
+    assert len(markdown.encode()) <= SUMMARY_LIMIT
+    assert "end b.py" in markdown
+    assert "start c.py" not in markdown
+    assert "```" not in markdown
+    assert markdown.endswith("in the log: 2.\n")
+    assert "end c.py" in done.stdout
