@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import sys
 from asyncio.subprocess import DEVNULL, PIPE, STDOUT
@@ -14,15 +15,19 @@ from quorate.data.errors import Exit
 from quorate.host.processes import ProcessTree
 
 MEMORY_POLL_SECONDS = 0.1
+DRAIN_SECONDS = 2
 MAX_OUTPUT_BYTES = 200_000
 """Further output is read and discarded."""
 
 
 @dataclass(frozen=True)
 class ToolLimits:
-    """The limits of one command: wall-clock `seconds`, and `memory` in bytes summed over all its processes."""
+    """The limits of one command: wall-clock `seconds`, and `memory` in bytes summed over all its processes.
 
-    seconds: float = 120.0
+    The default time leaves a margin for answering within 45 s. Common MCP clients abandon a call after 60 s.
+    """
+
+    seconds: float = 40.0
     memory: int = 4_000_000_000
 
 
@@ -36,7 +41,8 @@ class CommandOutcome:
 
 async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits) -> CommandOutcome:
     """Run `quorate ARGUMENTS` in `folder`. However the command ends, its whole process tree is killed."""
-    program = [sys.executable, "-m", "quorate", *arguments]
+    # -P keeps `folder`, which may contain a `random.py`, off the import path.
+    program = [sys.executable, "-P", "-m", "quorate", *arguments]
     environment = {**os.environ, "NO_COLOR": "1", "COLUMNS": "100", "PYTHONIOENCODING": "utf-8"}
     process = await asyncio.create_subprocess_exec(
         *program, cwd=folder, env=environment, stdin=DEVNULL, stdout=PIPE, stderr=STDOUT, start_new_session=True
@@ -64,9 +70,12 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
         watchdog.cancel()
         tree.kill()
     # Drain the pipe, because asyncio reports the exit only after all output has been read.
-    while await process.stdout.read(MAX_OUTPUT_BYTES):
-        pass
-    await process.wait()
+    # A daemon that the model started can keep the pipe open.
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(DRAIN_SECONDS):
+            while await process.stdout.read(MAX_OUTPUT_BYTES):
+                pass
+            await process.wait()
     text = output.decode("utf-8", errors="replace").replace("\r\n", "\n")
     if kill_reason:
         return CommandOutcome(Exit.INCONCLUSIVE, f"{text}\nThe command was killed: {kill_reason}.".strip())

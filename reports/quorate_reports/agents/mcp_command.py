@@ -26,7 +26,7 @@ class McpOptions:
     project: Path | None = argument(
         "FOLDER", "The project folder.  [default: current folder]", type=Path, required=False
     )
-    max_time: str | None = max_time_option("Stop a tool after TIME (90, 90s, 5m).  [default: 2m]")
+    max_time: str | None = max_time_option("Stop a tool after TIME (90, 90s, 5m).  [default: 40s]")
     max_memory: str | None = option(
         "--max-memory", "Stop a tool that uses more than SIZE.  [default: 4GB]", metavar="SIZE", group=LIMITS
     )

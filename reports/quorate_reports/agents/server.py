@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
+import itertools
 from collections.abc import Awaitable, Callable
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, get_args
 
-from mcp.server.mcpserver import MCPServer
+from mcp.server.mcpserver import Context, MCPServer
+from mcp.types import CallToolResult, InputRequiredResult, ToolAnnotations
 
 from quorate.data.errors import QuorateError
 from quorate_reports import cli
@@ -24,13 +27,45 @@ HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
 """The sections of `language.md`, in order."""
 Tool: TypeAlias = Callable[..., Awaitable[ToolAnswer]]
 REPAIR_HINT = "fix the model, by hand or with the mend tool if check suggests it, then run check again"
+PROGRESS_INTERVAL_SECONDS = 2
+READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, open_world_hint=False)
+ADDS_FILES = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)
+"""The annotations of a tool that creates a new file, or saves its results in `quorate-out`."""
+EDITS_SOURCE = ToolAnnotations(read_only_hint=False, destructive_hint=True, open_world_hint=False)
+
+
+class QuorateMcpServer(MCPServer):
+    """An MCP server that sends progress notifications during a call, and sets `isError` for the verdict "error"."""
+
+    async def call_tool(
+        self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
+    ) -> CallToolResult | InputRequiredResult:
+        progress = asyncio.create_task(_report_progress(name, context))
+        try:
+            result = await super().call_tool(name, arguments, context)
+        finally:
+            progress.cancel()
+        if isinstance(result, CallToolResult) and result.structured_content:
+            result.is_error = result.structured_content["verdict"] == "error"
+        return result
+
+
+async def _report_progress(tool: str, context: Context[Any, Any] | None) -> None:
+    """Report the elapsed seconds until cancelled. The SDK sends nothing unless the client asked for progress."""
+    if context is None:
+        return
+    for seconds in itertools.count(0, PROGRESS_INTERVAL_SECONDS):
+        await context.report_progress(seconds, message=f"{tool} has run for {seconds} s")
+        await asyncio.sleep(PROGRESS_INTERVAL_SECONDS)
 
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:
     """Create the MCP server whose tools operate on the project folder `root`."""
-    mcp_server = MCPServer("quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR")
-    for tool in McpTools(ProjectRoot(root.resolve()), limits).tools():
-        mcp_server.add_tool(_report_errors(tool), structured_output=True)
+    mcp_server = QuorateMcpServer(
+        "quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR"
+    )
+    for tool, hints in McpTools(ProjectRoot(root.resolve()), limits).tools():
+        mcp_server.add_tool(_report_errors(tool), annotations=hints, structured_output=True)
     return mcp_server
 
 
@@ -40,12 +75,24 @@ class McpTools:
     def __init__(self, project: ProjectRoot, limits: ToolLimits) -> None:
         self.project, self.limits = project, limits
 
-    def tools(self) -> list[Tool]:
-        """Return the tools in the order of a typical workflow."""
+    def tools(self) -> list[tuple[Tool, ToolAnnotations]]:
+        """Return the tools and their annotations, in the order of a typical workflow."""
         return [
-            self.language_help, self.new_model, self.check, self.explain, self.mend, self.prove, self.mutate, self.diff,
-            self.check_log, self.receipt,
-        ]  # fmt: skip
+            (self.language_help, READ_ONLY),
+            (self.new_model, ADDS_FILES),
+            (self.check, ADDS_FILES),
+            (self.explain, READ_ONLY),
+            (self.mend, EDITS_SOURCE),
+            (self.prove, ADDS_FILES),
+            (self.mutate, READ_ONLY),
+            (self.diff, ADDS_FILES),
+            (self.check_log, READ_ONLY),
+            (self.receipt, ADDS_FILES),
+        ]
+
+    def _max_time(self, share: float = 1 / 2) -> str:
+        """Return a `--max-time` option that lets a command report its partial result before it would be killed."""
+        return f"--max-time={self.limits.seconds * share:g}"
 
     async def _run(self, arguments: list[str], **next_steps: str) -> ToolAnswer:
         outcome = await run_limited(arguments, self.project.root, self.limits)
@@ -75,10 +122,11 @@ class McpTools:
             out.write(text)
         return await self._run(["check", relative, "--only-read"], good=f"run check({file!r}) to verify it")
 
-    async def check(self, model: str, parameters: dict[str, str] | None = None) -> ToolAnswer:
+    async def check(self, model: str, parameters: dict[str, int | bool | str] | None = None) -> ToolAnswer:
         """Model check a design by exploring every reachable state. Returns a shortest counterexample with the changes
-        in each step, or the number of states in which all properties hold. model is a file, or file.py:Class."""
-        limits = [f"--max-time={self.limits.seconds / 2:g}", f"--max-memory={self.limits.memory // 2}"]
+        in each step, or the number of states in which all properties hold. model is a file, or file.py:Class.
+        parameters overrides the model's parameters, as in {"workers": 3}."""
+        limits = [self._max_time(), f"--max-memory={self.limits.memory // 2}"]
         return await self._run(
             ["check", self.project.resolve_model(model), *_parameter_flags(parameters), *limits],
             good="run receipt to rule out a vacuous pass",
@@ -99,7 +147,7 @@ class McpTools:
     async def mend(self, model: str, apply: int = 0) -> ToolAnswer:
         """Search for the smallest repairs that make the model satisfy all its properties. Set apply to the number of a
         repair to write it into the file."""
-        flags = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
+        flags = [self._max_time(), *([f"--apply={apply}"] if apply else [])]
         return await self._run(
             ["mend", self.project.resolve_model(model), *flags],
             good="run check again" if apply else "choose a repair that the real system can implement, and apply it",
@@ -110,7 +158,7 @@ class McpTools:
     async def prove(self, model: str) -> ToolAnswer:
         """Prove with z3 that the properties hold after any number of steps and, if possible, any number of nodes."""
         return await self._run(
-            ["prove", self.project.resolve_model(model), f"--max-time={self.limits.seconds / 2:g}"],
+            ["prove", self.project.resolve_model(model), self._max_time()],
             good="run receipt for a summary of what is verified",
             fails=REPAIR_HINT,
             not_known="run check: an exhaustive search at this size may be enough",
@@ -119,7 +167,7 @@ class McpTools:
     async def mutate(self, model: str, at_most: int = 20) -> ToolAnswer:
         """Run mutation testing: inject small bugs into the model and report whether its properties detect them."""
         return await self._run(
-            ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
+            ["mutate", self.project.resolve_model(model), f"--at-most={at_most}", self._max_time()],
             good="review any surviving mutants; add a property that kills each harmful one",
             doubtful="add a property that an incorrect step would violate",
         )
@@ -127,7 +175,7 @@ class McpTools:
     async def diff(self, old: str, new: str) -> ToolAnswer:
         """Show how an edit changes behavior. old and new are models, optionally at a git revision: HEAD:jobs.py."""
         return await self._run(
-            ["diff", self.project.resolve_versioned_model(old), self.project.resolve_versioned_model(new)],
+            ["diff", *map(self.project.resolve_versioned_model, (old, new)), self._max_time()],
             good="both models have the same behavior",
             doubtful="confirm that the added and removed behaviors are intended",
             fails=REPAIR_HINT,
@@ -147,7 +195,7 @@ class McpTools:
         test files that check the code against this model."""
         code_flags = [f"--code={self.project.resolve_file(test)}" for test in tests or ()]
         return await self._run(
-            ["receipt", self.project.resolve_model(model), *code_flags, f"--max-time={self.limits.seconds / 3:g}"],
+            ["receipt", self.project.resolve_model(model), *code_flags, self._max_time(1 / 3)],
             good="add this to the description of your change, including what was not checked",
             doubtful="each ✗ marks a gap in the verification: follow its hint, then run receipt again",
             fails=REPAIR_HINT,
@@ -172,5 +220,5 @@ def _report_errors(tool: Tool) -> Tool:
     return wrapper
 
 
-def _parameter_flags(parameters: dict[str, str] | None) -> list[str]:
+def _parameter_flags(parameters: dict[str, int | bool | str] | None) -> list[str]:
     return [f"--parameter={name}={value}" for name, value in (parameters or {}).items()]

@@ -37,6 +37,8 @@ def make_tool_answer(outcome: CommandOutcome, next_steps: dict[str, str]) -> Too
     """Build the tool result for a finished command. `next_steps` maps each verdict to the suggested next step."""
     verdict = VERDICT_BY_EXIT_CODE.get(outcome.code, "error")
     hint = "fix the reported problem and try again; language_help shows how to write a model"
+    if outcome.code == Exit.INCONCLUSIVE:
+        hint = "if a limit was reached, shrink the model, or run the quorate command in a shell with a higher limit"
     lines = truncate_output(outcome.output)
     return ToolAnswer(verdict=verdict, exit_code=outcome.code, says=lines, next=next_steps.get(verdict, hint))
 

@@ -29,8 +29,8 @@ def with_client(target, use):
 async def ask(client, tool, most=MAX_LINES, **arguments):
     """Call a tool and return its result, asserting that it has at most `most` lines and a next step."""
     result = await client.call_tool(tool, arguments)
-    assert not result.is_error, result.content
     answer = result.structured_content
+    assert result.is_error == (answer["verdict"] == "error"), result.content
     assert answer["next"]
     assert len(answer["says"]) <= most
     return answer
@@ -102,6 +102,51 @@ def test_tool_call_enforces_time_and_memory_limits(project, text, limits, said):
         assert said in ended["says"][-1]
 
     with_client(server(project, limits), use)
+
+
+def test_annotations_mark_read_only_and_destructive_tools(project):
+    tools = with_client(server(project, ToolLimits()), lambda client: client.list_tools()).tools
+    read_only = {tool.name for tool in tools if tool.annotations.read_only_hint}
+    assert read_only == {"language_help", "explain", "mutate", "check_log"}
+    assert {tool.name for tool in tools if tool.annotations.destructive_hint is not False} == {"mend"}
+
+
+COUNTER = """
+from quorate import Int, Model, Param, action, invariant
+
+class Counter(Model):
+    limit = Param(3, minimum=1, maximum=3)
+    strict = Param(False)
+    n = Int(0, 3, init=0)
+
+    @action
+    def count(self):
+        self.n = min(self.n + 1, 3)
+
+    @invariant
+    def small(self):
+        return self.n <= self.limit or not self.strict
+"""
+
+
+@pytest.mark.slow
+def test_check_takes_json_parameters_and_reports_progress_beside_a_random_module(project):
+    (project / "random.py").write_text("")
+    (project / "counter.py").write_text(COUNTER)
+    progress = []
+
+    async def on_progress(seconds, total, message):
+        progress.append(seconds)
+
+    async def use(client):
+        arguments = {"model": "counter.py", "parameters": {"limit": 1, "strict": True}}
+        return await client.call_tool("check", arguments, progress_callback=on_progress)
+
+    result = with_client(server(project, ToolLimits()), use)
+    assert "small fails after 2 steps" in result.structured_content["says"][0]
+    assert not result.is_error
+    assert progress
+    assert progress == sorted(set(progress))
 
 
 def test_language_help_differs_by_topic(project):
