@@ -1,16 +1,19 @@
-"""SHA-256 digests of the files that a receipt covers. A receipt is valid only for exactly these contents."""
+"""SHA-256 digests of the files that a receipt covers. A receipt is valid only for these contents."""
 
 from __future__ import annotations
 
 import hashlib
 import inspect
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from quorate.host.files import relative_path
 from quorate.language.loading.importer import SOURCES_KEY
 from quorate.language.model import Model, user_classes
+
+DIGEST_METHOD = "sha256-lf"
+"""SHA-256 of the contents with LF line endings, so that a digest is the same in every checkout."""
 
 
 def model_source_files(model: type[Model]) -> list[Path]:
@@ -27,12 +30,25 @@ def model_source_files(model: type[Model]) -> list[Path]:
 
 def digest_files(files: Iterable[Path]) -> Mapping[str, str]:
     """Return the SHA-256 of each file, keyed by its path relative to the working directory."""
-    return {relative_path(file): file_sha256(file) or "" for file in sorted(set(files))}
+    return {relative_path(file): _sha256(next(_line_ending_variants(file), None)) for file in sorted(set(files))}
 
 
-def file_sha256(file: Path) -> str | None:
-    """Return the hexadecimal SHA-256 of a file, or None if it cannot be read."""
+def matches_digest(file: Path, digest: object) -> bool:
+    """Return whether a file has this digest with any line endings. Format 1 digested the unmodified bytes."""
+    return any(_sha256(contents) == digest for contents in _line_ending_variants(file))
+
+
+def _line_ending_variants(file: Path) -> Iterator[bytes]:
+    """Yield the contents with LF, with CRLF, and unmodified. Yield nothing unless it is a readable regular file."""
     try:
-        return hashlib.sha256(file.read_bytes()).hexdigest()
+        if not file.is_file():
+            return
+        contents = file.read_bytes()
     except OSError:
-        return None
+        return
+    normalized = contents.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
+    yield from (normalized, normalized.replace(b"\n", b"\r\n"), contents)
+
+
+def _sha256(contents: bytes | None) -> str:
+    return "" if contents is None else hashlib.sha256(contents).hexdigest()

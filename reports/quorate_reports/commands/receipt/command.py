@@ -36,10 +36,10 @@ from quorate_reports.commands.receipt.render import receipt_to_data, receipt_to_
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
 from quorate_reports.commands.receipt.verify import (
     find_latest_receipt,
-    find_mismatches,
     read_receipt,
     reject_outside_paths,
     stored_arguments,
+    verify_receipt,
     write_verdict,
 )
 from quorate_reports.text.console import TextPage
@@ -54,8 +54,8 @@ class ReceiptOptions:
 
     It also looks for vacuous results: a property that is true by definition, an action that is never taken, a bound
     that hides a bug, a test that never calls the code. Each is reported and withholds the ✓. The receipt is saved with
-    a digest of every file that it covers. --verify compares the digests with the current files, then repeats the
-    checks.
+    a digest of every file that it covers. --verify compares the digests with the current files, then recomputes
+    every claim.
 
     Exit code: 0 no findings, 10 there are findings, or the receipt is no longer valid; otherwise as for `check`.
     """
@@ -87,8 +87,8 @@ class ReceiptCommand:
         if self.options.verify:
             path = Path(self.options.model) if self.options.model is not None else find_latest_receipt(RECEIPT_FILE)
             saved = read_receipt(path)
-            mismatches = find_mismatches(saved, lambda: self._rebuild_receipt(saved))
-            return write_verdict(self.page, path, saved, mismatches, is_json=self.options.format == "json")
+            result = verify_receipt(saved, lambda: self._rebuild_receipt(saved))
+            return write_verdict(self.page, path, saved, result, is_json=self.options.format == "json")
         if self.options.model is None:
             raise UsageError("MODEL is missing", hint="see quorate receipt --help")
         receipt = self._build_receipt(self.options)
@@ -119,7 +119,9 @@ class ReceiptCommand:
     def _rebuild_receipt(self, saved: Mapping[str, Any]) -> Mapping[str, Any]:
         """Rerun the command stored in a saved receipt, and return the new receipt as JSON data."""
         options = parse_options(ReceiptOptions, "receipt", stored_arguments(saved))
-        reject_outside_paths([split_spec(options.model or "")[0], *options.code])
+        if options.model is None:
+            raise UsageError("the command in the receipt names no model", hint="create the receipt again")
+        reject_outside_paths([split_spec(options.model)[0], *options.code])
         return receipt_to_data(self._build_receipt(options), saved["reproduce"])
 
     def _build_receipt(self, options: ReceiptOptions) -> Receipt:

@@ -67,10 +67,12 @@ def test_verify_never_runs_model_outside_project(quorate, jobs, tmp_path_factory
     elsewhere = tmp_path_factory.mktemp("elsewhere") / "model.py"
     elsewhere.write_text("raise SystemExit('it was run')")
     receipt = {"model": "jobs.py", "clean": True, "design": {}, "doubts": [], "files": {}}
+    receipt |= {"teeth": None, "code": [], "rows": [], "not_said": [], "exit_code": 0}
     for words in (elsewhere, f"{elsewhere}:Jobs", "../elsewhere0/model.py"):
         (jobs.parent / "sent.json").write_text(json.dumps(receipt | {"reproduce": f"quorate receipt {words}"}))
         refused = quorate("receipt", "--verify", "sent.json")
         assert refused.code == Exit.USAGE
+        assert "outside this folder" in refused.err
         assert "it was run" not in refused.err
 
 

@@ -1,0 +1,119 @@
+"""`quorate receipt --verify` notices an edit to any claim, and opens receipts of the previous format."""
+
+import copy
+import hashlib
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from quorate.analyses.receipt.file_digests import digest_files, matches_digest
+from quorate.data.errors import Exit
+from quorate_reports.commands.receipt.compare import compare_receipts
+
+RELEASED = Path(__file__).parents[3] / "released/86bd0b6/project"
+OLD = json.loads((RELEASED / "saved/receipt.json").read_text())
+FINDING = {"topic": "design", "kind": "BrokenAt", "says": "exclusive fails with Client=3", "help": None}
+TEST = {"test": "test_lock", "outcome": "passed", "runs": 5, "actions": ["take"], "never": [], "files": ["a.py"]}
+NEW = OLD | {"format": 2, "digest_method": "sha256-lf", "not_said": ["node crashes"]}
+
+
+@pytest.fixture
+def lock(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    return Path(shutil.copy(RELEASED / "lock.py", "lock.py"))
+
+
+def edits(value):
+    """Yield copies of a JSON value in which one leaf is changed, or one entry is removed or added."""
+    if isinstance(value, dict | list):
+        yield value | {"certified": True} if isinstance(value, dict) else [*value, {}]
+        for key in value if isinstance(value, dict) else range(len(value)):
+            removed = copy.copy(value)
+            del removed[key]
+            yield removed
+            for item in edits(value[key]):
+                changed = copy.copy(value)
+                changed[key] = item
+                yield changed
+    else:
+        yield int(value) if isinstance(value, bool) else f"{value}!"
+
+
+def test_every_edit_is_wrong():
+    receipt = NEW | {"doubts": [FINDING], "code": [TEST]}
+    assert compare_receipts(receipt, receipt).passes
+    for key in receipt.keys() - {"files"}:
+        for value in edits(receipt[key]):
+            assert compare_receipts(receipt | {key: value}, receipt).wrong, (key, value)
+    assert compare_receipts(receipt | {"files": {}}, receipt).wrong
+    assert compare_receipts(receipt | {"certified": None}, receipt).wrong
+    assert compare_receipts(receipt | {"design": OLD["design"] | {"states": 9}, "design.states": 3}, receipt).wrong
+
+
+@pytest.mark.parametrize("removed", [{"format"}, {"digest_method"}, {"format", "digest_method"}])
+@pytest.mark.parametrize(
+    "edit",
+    [
+        {"teeth": {"noticed": 4, "tried": 4, "missed": None}},
+        {"rows": [*OLD["rows"], {"topic": "code", "good": True, "says": "1,000 schedules"}]},
+        {"not_said": []},
+        {"code": [TEST]},
+        {"files": {}},
+    ],
+)
+def test_removing_format_number_does_not_hide_edit(removed, edit):
+    forged = {key: value for key, value in (NEW | edit).items() if key not in removed}
+    assert not compare_receipts(forged, NEW).passes
+
+
+def test_old_receipt_without_new_finding_is_outdated_and_fails():
+    result = compare_receipts(OLD, NEW | {"clean": False, "doubts": [FINDING], "exit_code": 10, "teeth": None})
+    assert not result.wrong
+    assert not result.passes
+    assert any(FINDING["says"] in claim for claim in result.outdated)
+
+
+@pytest.mark.slow
+def test_old_receipt_is_outdated_not_wrong(quorate, lock):
+    outcome = quorate("receipt", "--verify", RELEASED / "saved/receipt.json")
+    assert outcome.code == Exit.HOLDS
+    assert "outdated mutation row" in outcome.out
+    assert "still valid" not in outcome.out
+
+
+@pytest.mark.slow
+def test_receipt_survives_change_of_line_endings(quorate, lock):
+    assert quorate("receipt", lock).code == Exit.HOLDS
+    lock.write_bytes(lock.read_bytes().replace(b"\n", b"\r\n"))
+    outcome = quorate("receipt", "--verify")
+    assert outcome.code == Exit.HOLDS
+    assert "still valid" in outcome.out
+
+
+@pytest.mark.parametrize("ending", [b"\n", b"\r\n", b"\r"])
+def test_digest_ignores_line_endings(lock, ending):
+    lock.write_bytes(b"a" + ending)
+    assert digest_files([lock]) == {"lock.py": hashlib.sha256(b"a\n").hexdigest()}
+    assert matches_digest(lock, hashlib.sha256(b"a\r\n").hexdigest())
+    assert not matches_digest(lock, hashlib.sha256(b"a").hexdigest())
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [{"format": 3}, {"rows": [1]}, {"teeth": 1}]
+    + [{"reproduce": text} for text in ("", "quorate receipt 'a", "quorate receipt -q", "echo a lock.py")],
+)
+def test_unreadable_receipt_is_usage_error(quorate, lock, edit):
+    Path("edited.json").write_text(json.dumps(NEW | edit))
+    assert quorate("receipt", "--verify", "edited.json").code == Exit.USAGE
+
+
+@pytest.mark.slow
+def test_markdown_escapes_names(quorate, lock):
+    Path("__a`b__.py").write_text(lock.read_text().replace("release", "release_"))
+    lines = quorate("receipt", "__a`b__.py", "--format", "markdown").out.splitlines()
+    assert "`` __a`b__.py ``" in lines[0]
+    assert "`` __a`b__.py ``" in lines[-1]
+    assert any(r"release\_() without self.holds\[c\]" in line for line in lines)
