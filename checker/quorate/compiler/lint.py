@@ -165,7 +165,8 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
     functions += _probability_functions(model)
     called = {name for function in functions for name in referenced_names(function.__code__)}
     called |= {query.name for query in queries} | {query.reward_name for query in queries}
-    called |= {function.__name__ for prop in model.model_properties() for function in prop.functions}
+    listed = (*model.model_properties(), *model.model_lemmas())
+    called |= {function.__name__ for prop in listed for function in prop.functions}
     used = called | {action.name for action in model.actions} | {prop.name for prop in model.model_properties()}
     # An undecorated method that overrides a transaction is also a transaction.
     used |= {

@@ -655,8 +655,8 @@ def with_history(model: Model) -> Model:
 
 
 def user_classes(model: type[Model]) -> tuple[type, ...]:
-    """Return the classes that precede `Model` in a model's MRO."""
-    return model.__mro__[: model.__mro__.index(Model)]
+    """Return a model's class, base models and mixins in MRO order, without markers such as `Generic` and `ABC`."""
+    return tuple(base for base in model._declaring_classes() if base.__module__ not in ("typing", "abc"))
 
 
 def _lookup_attribute(cls: type, name: str) -> Any:

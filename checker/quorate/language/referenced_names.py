@@ -27,6 +27,6 @@ def names_used_by_actions(model: type[Model]) -> set[str]:
         for owner in model.__mro__:
             function = vars(owner).get(name)
             body = function.body if isinstance(function, ActionDeclaration | Transaction) else function
-            if isinstance(body, FunctionType) and issubclass(owner, Model) and owner is not Model:
+            if isinstance(body, FunctionType) and owner is not Model:
                 pending += referenced_names(body.__code__)
     return used

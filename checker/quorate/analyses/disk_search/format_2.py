@@ -10,7 +10,7 @@ from typing import Any
 from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
 from quorate.compiler.source import SourceFunction
 from quorate.language.actions import Action
-from quorate.language.model import user_classes
+from quorate.language.model import Model
 from quorate.language.property_templates import property_template, step_property_template
 from quorate.language.types import Type
 
@@ -25,7 +25,9 @@ class Format2Fingerprints(Fingerprinter):
         return list(action.arguments.values())
 
     def _classes(self) -> Iterable[type]:
-        return user_classes(type(self.model))
+        # Format 2 omitted the mixins that follow `Model`.
+        bases = type(self.model).__mro__
+        return bases[: bases.index(Model)]
 
     def _resolve_names(self, source: SourceFunction) -> Iterator[tuple[str, Any]]:
         for name, value in super()._resolve_names(source):
