@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import inspect
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,21 +23,25 @@ from quorate.analyses.repair.operators import (
 from quorate.analyses.repair.results import FileChange
 from quorate.compiler.source import SourceCache
 from quorate.language.actions import ActionDeclaration
+from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declarations import Transaction
 from quorate.language.history.erasure import history_lines
-from quorate.language.model import Model
+from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
+from quorate.language.source.locations import find_declaration
 
 MUTATING_METHODS = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
 """The methods that modify a collection, a network or a database row."""
 OPPOSITE_ENDPOINT = {"src": "dst", "dst": "src"}
+UNIQUE_DROPPED = "unique constraint dropped"
 
 
 @dataclass(frozen=True)
 class Mutant(FileChange):
-    """A single text edit of `method` in `module`. `operator` names the kind of mutation, such as "guard dropped"."""
+    """A single text edit of `method` in `module`, or of the table with that name. `operator` names the kind of
+    mutation, such as "guard dropped"."""
 
     module: str
     method: str
@@ -54,10 +59,10 @@ class Mutant(FileChange):
 
 
 def generate_mutants(model: type[Model]) -> list[Mutant]:
-    """Return all first-order mutants of a model's actions and their helpers, in source order. Inherited methods are
-    included, but properties, constraints, history updates and helpers that are overridden without calling `super()`
-    are not."""
-    mutants: list[Mutant] = []
+    """Return all first-order mutants of a model's actions, their helpers and its unique constraints, in source order.
+    Inherited methods are included, but properties, `@constraint`s, history updates and helpers that are overridden
+    without calling `super()` are not."""
+    mutants = [mutant for table in DeclaredDatabase(model).tables for mutant in _drop_unique_constraints(model, table)]
     for owner, name, source in find_methods(model, names_used_by_actions(model)):
         # Mutate the `def` in the class body, not the wrapper that a decorator returns.
         function = inspect.unwrap(source.code)
@@ -70,10 +75,26 @@ def generate_mutants(model: type[Model]) -> list[Mutant]:
     return sorted(dict.fromkeys(mutants), key=lambda mutant: mutant.source_order)
 
 
+def _drop_unique_constraints(model: type[Model], table: str) -> Iterator[Mutant]:
+    """Yield a mutant without each constraint in the `unique=` of a table's declaration."""
+    # A subclass may hold a generated copy of the table, so take the first class whose source declares it.
+    declarations = ((owner, find_declaration(owner, table)) for owner in user_classes(model) if table in vars(owner))
+    owner, declared = next(((owner, statement) for owner, statement in declarations if statement), (model, None))
+    if declared is None or not isinstance(declared.value, ast.Call) or not Path(declared.path).is_file():
+        return
+    path = Path(declared.path)
+    for unique in (keyword.value for keyword in declared.value.keywords if keyword.arg == "unique"):
+        keys = unique.elts if isinstance(unique, ast.List | ast.Tuple | ast.Set) else [unique]
+        for dropped in keys:
+            remaining = ast.List([key for key in keys if key is not dropped])
+            edit = TextEdit(*FileText(path).span(unique), ast.unparse(remaining))
+            yield Mutant(path, (edit,), owner.__module__, table, unique.lineno, UNIQUE_DROPPED)
+
+
 def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     """Return True if the definition of `name` in `owner` may run as an action of the model or as a helper of one."""
     declared = model.lookup(name)
-    if not issubclass(owner, Model) or isinstance(declared, Property):
+    if isinstance(declared, Property):
         return False
     calls_super = hasattr(declared, "__code__") and "super" in declared.__code__.co_names
     return vars(owner)[name] is declared or isinstance(declared, ActionDeclaration | Transaction) or calls_super

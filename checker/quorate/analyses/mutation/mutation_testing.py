@@ -42,6 +42,7 @@ class MutantResult:
     if it does not load or compile; and `survived` otherwise.
 
     `violated` lists the properties that a killed mutant violates: the first one found, and any that are tracked.
+    `failed_action` names the action in which a runtime error killed the mutant.
     """
 
     mutant: Mutant
@@ -49,6 +50,7 @@ class MutantResult:
     reason: str
     seconds: float
     violated: tuple[str, ...] = ()
+    failed_action: str = ""
 
 
 @dataclass(frozen=True)
@@ -213,14 +215,14 @@ class _MutantRunner:
         try:
             reply = pipe.recv()
         except (EOFError, OSError):
-            reply = "unknown", "the worker process died", ()
+            reply = "unknown", "the worker process died", (), ""
         if isinstance(reply, InternalError):
             return MutantResult(mutant, "unknown", reply.message, seconds)
         if isinstance(reply, QuorateError):
             raise reply
-        status, reason, violated = reply
+        status, reason, violated, failed_action = reply
         self.unviolated.difference_update(violated)
-        return MutantResult(mutant, status, reason, seconds, violated)
+        return MutantResult(mutant, status, reason, seconds, violated, failed_action)
 
 
 class _MutantTask:
@@ -237,7 +239,7 @@ class _MutantTask:
         with ExitStack() as stack:
             pipe.send(self._check(mutant, folder, stack))
 
-    def _check(self, mutant: Mutant, folder: Path, stack: ExitStack) -> tuple[MutantStatus, str, tuple[str, ...]]:
+    def _check(self, mutant: Mutant, folder: Path, stack: ExitStack) -> tuple[MutantStatus, str, tuple[str, ...], str]:
         copy = folder / mutant.path.name
         copy.write_bytes(mutant.content())
         _redirect_import(mutant, copy)
@@ -245,11 +247,13 @@ class _MutantTask:
             build = stack.enter_context(ModelBuild(self.setup.load_model(self.setup.spec), self.setup.cache_dir))
             result = self.setup.check(build, max_time=self.baseline.max_time, max_states=self.baseline.max_states)
         except LoadError as error:
-            return "invalid", error.message, ()
+            return "invalid", error.message, (), ""
         except QuorateError as error:
-            return "killed", error.message, ()
+            return "killed", error.message, (), ""
         status, reason = self.baseline.classify(build, result)
-        return status, reason, tuple(self._find_violated(build, result)) if status == "killed" else ()
+        violated = tuple(self._find_violated(build, result)) if status == "killed" else ()
+        fault = result.verdict.trace.fault if isinstance(result.verdict, Violated) else None
+        return status, reason, violated, "" if fault is None else fault.action
 
     def _find_violated(self, build: ModelBuild, result: CheckResult) -> Iterator[str]:
         """Yield the properties that a mutant violates, rechecking it for undecided tracked properties."""

@@ -18,8 +18,8 @@ MAX_SECONDS = 5.0
 
 
 def find_hidden_violation(model: Model) -> HiddenByBound | None:
-    """Return an invariant violation a few steps beyond a `within` or `@constraint` bound, or None. The invariants must
-    hold within the bounds. Runtime errors beyond a bound are ignored, because the bound exists to avoid them."""
+    """Return a violated invariant or assertion a few steps beyond a `within` or `@constraint` bound, or None. Both
+    must hold within the bounds. Other runtime errors are ignored, because a bound exists to avoid them."""
     invariants = [prop for prop in model.model_properties() if prop.kind in ("invariant", "step_invariant")]
     deadline = time.perf_counter() + MAX_SECONDS
     # Each state is paired with the bound it is beyond, or "". Crossings go first, because no search has covered them.
@@ -30,6 +30,8 @@ def find_hidden_violation(model: Model) -> HiddenByBound | None:
             break
         state, bound = frontier.popleft()
         for new, crossed in _unbounded_successors(model, state, bound):
+            if new is None:
+                return HiddenByBound("assertions", crossed)
             violated = next((prop for prop in invariants if crossed and _is_violated(model, prop, state, new)), None)
             if violated is not None:
                 return HiddenByBound(violated.name, crossed)
@@ -39,17 +41,20 @@ def find_hidden_violation(model: Model) -> HiddenByBound | None:
     return None
 
 
-def _unbounded_successors(model: Model, state: State, bound: str) -> Sequence[tuple[State, str]]:
-    """Return a state's successors, ignoring the model's bounds. Pair each with the bound that it exceeds, or ""."""
+def _unbounded_successors(model: Model, state: State, bound: str) -> Sequence[tuple[State | None, str]]:
+    """Return a state's successors, ignoring the model's bounds. Pair each with the bound that it exceeds, or "".
+    The successor is None for a step that fails an assertion beyond a bound."""
     pruned = {} if bound else {_step_key(step): step for step in model.transitions(state) if step.cut}
     with ignoring_bounds():
-        steps = [step for step in model.transitions(state) if step.state is not None]
-    successors = []
+        steps = list(model.transitions(state))
+    successors: list[tuple[State | None, str]] = []
     for step in steps:
-        assert step.state is not None
         cut = pruned.get(_step_key(step))
         crossed = bound or (cut.span.text() if cut is not None and cut.span is not None else "")
-        successors.append((step.state, crossed or _failed_constraint(model, step.state)))
+        if step.state is not None:
+            successors.append((step.state, crossed or _failed_constraint(model, step.state)))
+        elif crossed and step.fault is not None and step.fault.kind == "assert":
+            successors.append((None, crossed))
     return successors
 
 

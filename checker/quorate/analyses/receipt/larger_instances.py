@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import enum
 import inspect
+import itertools
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from quorate.analyses.check.check import check
 from quorate.analyses.check.vacuity.vacuity import larger_parameters
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import QuorateError
+from quorate.data.errors import Exit, InternalError, QuorateError, join_names
+from quorate.data.reasons.receipt_caveats import InstanceUnchecked
 from quorate.data.reasons.receipt_findings import ViolatedAtLargerParameter
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
-from quorate.data.verdict import Violated, exit_code
+from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.loading.finder import find_variants
 from quorate.language.model import Model
 from quorate.language.params import Constant
@@ -23,65 +25,110 @@ from quorate.search.verdicts import fault_result, is_network_full
 
 MAX_INSTANCE_STATES = 300_000
 MAX_INSTANCE_SECONDS = 5.0
-"""The time limit for each instance. A search that reaches a limit does not count as a finding."""
+"""The time limit for each instance. A search that reaches a limit is a caveat, not a finding."""
+MAX_COMBINED_FLAGS = 3
+"""The number of Boolean parameters up to which every combination is checked. More are changed one at a time."""
 
 
-@dataclass(frozen=True)
+@dataclass
 class LargerInstances:
     """The results of checking a model at neighboring parameter values. `declared` pairs each expected violation with
-    the name of its declaration, and `violations` holds the others. `holds` and `unknown` list parameter values by
-    verdict. `enabled` names the actions enabled in any instance."""
+    the name of its declaration, and `violations` holds the others. `holds` lists the parameter values at which the
+    model holds, and `unchecked` those without a verdict. `enabled` names the actions enabled in any instance."""
 
-    violations: tuple[ViolatedAtLargerParameter, ...] = ()
-    declared: tuple[tuple[str, ViolatedAtLargerParameter], ...] = ()
-    holds: tuple[Mapping[str, Constant], ...] = ()
-    unknown: tuple[Mapping[str, Constant], ...] = ()
-    enabled: frozenset[str] = frozenset()
+    violations: list[ViolatedAtLargerParameter] = field(default_factory=list)
+    declared: list[tuple[str, ViolatedAtLargerParameter]] = field(default_factory=list)
+    holds: list[Mapping[str, Constant]] = field(default_factory=list)
+    unchecked: list[InstanceUnchecked] = field(default_factory=list)
+    enabled: set[str] = field(default_factory=set)
+
+    def add_violation(self, model: type[Model], violation: ViolatedAtLargerParameter) -> None:
+        name = find_declared_violation(model, violation)
+        if name is None:
+            self.violations.append(violation)
+        elif (name, violation) not in self.declared:
+            self.declared.append((name, violation))
+
+    def includes_failing(self, values: Mapping[str, object]) -> bool:
+        """Return True if a part of these parameter values is already known to cause a violation."""
+        failing = (*self.violations, *(violation for _, violation in self.declared))
+        return any(violation.parameters.items() <= values.items() for violation in failing)
 
 
 def check_larger_instances(build: ModelBuild, result: CheckResult, interrupted: Callable[[], bool]) -> LargerInstances:
-    """Check the model with each numeric parameter incremented, and with each flag change that enables an action."""
+    """Check the model and its lemmas with each numeric parameter incremented, with the other values of its Boolean
+    parameters, and with each value of an enum parameter that enables an action."""
+    model, instances = build.model, LargerInstances()
     disabled = {action.name for action in result.actions if action.is_off}
-    violations: list[ViolatedAtLargerParameter] = []
-    declared: list[tuple[str, ViolatedAtLargerParameter]] = []
-    holds: list[Mapping[str, Constant]] = []
-    unknown: list[Mapping[str, Constant]] = []
-    enabled = set[str]()
-    toggles = list(toggled_parameters(build.model)) if disabled else []
-    for values in (*larger_parameters(build.model), *toggles):
-        try:
-            outcome = check(
-                build.with_parameters(values),
-                max_states=MAX_INSTANCE_STATES,
-                max_time=MAX_INSTANCE_SECONDS,
-                interrupted=interrupted,
-                symmetry=True,
-            )
-        except QuorateError:
-            # Some combinations of parameter values are invalid.
-            continue
-        now_enabled = {action.name for action in outcome.actions if action.enabled}
-        enabled |= now_enabled
-        if values in toggles and not now_enabled & disabled:
-            # The disabled actions depend on a different flag.
-            continue
-        match outcome.verdict:
-            case Violated(trace) if not is_network_full(trace):
-                violation = violation_finding(trace, values)
-                name = find_declared_violation(type(build.model), violation)
-                if name is None:
-                    violations.append(violation)
-                else:
-                    declared.append((name, violation))
-            case verdict:
-                (holds if exit_code(verdict) == 0 else unknown).append(values)
-    return LargerInstances(tuple(violations), tuple(declared), tuple(holds), tuple(unknown), frozenset(enabled))
+    for values in (*larger_parameters(model), *toggled_parameters(model), *_combined_flags(model)):
+        # An enum usually selects another design, such as an isolation level, with guarantees of its own.
+        is_enum = any(isinstance(value, enum.Enum) for value in values.values())
+        if is_enum and not disabled:
+            instances.unchecked.append(InstanceUnchecked(values))
+        elif not instances.includes_failing(values):
+            try:
+                _check_instance(build, values, disabled if is_enum else None, instances, interrupted)
+            except InternalError:
+                raise
+            except QuorateError as error:
+                instances.unchecked.append(InstanceUnchecked(values, error.message))
+    return instances
+
+
+def _check_instance(
+    build: ModelBuild,
+    values: Mapping[str, Constant],
+    must_enable: set[str] | None,
+    instances: LargerInstances,
+    interrupted: Callable[[], bool],
+) -> None:
+    """Add one instance's result to `instances`. With `must_enable`, a violation is a finding only if the instance
+    enables one of these actions."""
+    other = build.with_parameters(values)
+    outcome = _limited_check(other, None, interrupted)
+    enabled = {action.name for action in outcome.actions if action.enabled}
+    instances.enabled |= enabled
+    subject = ""
+    if outcome.exit_code is Exit.HOLDS and other.model.model_lemmas():
+        outcome, subject = check_lemmas(other, interrupted), " for the lemmas"
+    match outcome.verdict:
+        case Violated(trace) if must_enable is None or must_enable & enabled:
+            instances.add_violation(type(build.model), violation_finding(trace, values))
+        case Violated(trace):
+            instances.unchecked.append(InstanceUnchecked(values, f"{violation_finding(trace, values).broken} fails"))
+        case Inconclusive():
+            instances.unchecked.append(InstanceUnchecked(values, f"the search{subject} was inconclusive"))
+        case Vacuous(reason):
+            names = join_names([prop.name for prop in outcome.properties if isinstance(prop.verdict, Vacuous)])
+            instances.unchecked.append(InstanceUnchecked(values, f"{names} would be vacuous" if names else reason))
+        case _:
+            instances.holds.append(values)
+
+
+def check_lemmas(build: ModelBuild, interrupted: Callable[[], bool]) -> CheckResult:
+    """Evaluate the model's listed lemmas, which a plain check skips, in its reachable states."""
+    return _limited_check(build, [lemma.name for lemma in build.model.model_lemmas()], interrupted)
+
+
+def _limited_check(build: ModelBuild, names: list[str] | None, interrupted: Callable[[], bool]) -> CheckResult:
+    result = check(
+        build, properties=names, max_states=MAX_INSTANCE_STATES, max_time=MAX_INSTANCE_SECONDS, interrupted=interrupted
+    )
+    if interrupted():
+        raise KeyboardInterrupt
+    return result
+
+
+def _combined_flags(model: Model) -> Iterator[Mapping[str, Constant]]:
+    """Yield the overrides that flip two or more Boolean parameters, if the model has few enough."""
+    flipped = [(name, not value) for name, value in model.parameters_in_use.items() if isinstance(value, bool)]
+    for size in range(2, len(flipped) + 1) if len(flipped) <= MAX_COMBINED_FLAGS else ():
+        yield from map(dict, itertools.combinations(flipped, size))
 
 
 def violation_finding(trace: Trace, values: Mapping[str, object]) -> ViolatedAtLargerParameter:
-    return ViolatedAtLargerParameter(
-        trace.property or (trace.kind if trace.fault is None else fault_result(trace).name), values
-    )
+    broken = trace.property or (trace.kind if trace.fault is None else fault_result(trace).name)
+    return ViolatedAtLargerParameter(broken, values, is_network_full(trace))
 
 
 def find_declared_violation(model: type[Model], finding: ViolatedAtLargerParameter) -> str | None:

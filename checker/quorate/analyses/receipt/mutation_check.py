@@ -4,29 +4,57 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
 
 from quorate.analyses.mutation.mutants import Mutant
 from quorate.analyses.mutation.mutation_testing import CheckSetup, MutantResult, run_mutation_tests
 from quorate.analyses.receipt.results import MutationSummary
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_walk import read_set, write_set
 from quorate.data.errors import UsageError
 from quorate.data.reasons.receipt_caveats import NoKillsInSample
 from quorate.data.reasons.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding
+from quorate.data.results import CheckResult
 
 FIRST_SAMPLE_SIZE = 20
 """The size of the first sample of mutants. If none violates a property, the rest are tried until one does."""
 MIN_SECONDS = 1.0
 
 
+@dataclass(frozen=True)
+class PropertyInputs:
+    """Whether a property reads variables that change and variables that never do, and the actions that write them."""
+
+    reads_changing: bool
+    reads_constant: bool
+    writers: frozenset[str]
+
+    def may_be_preempted(self, failed_actions: set[str]) -> bool:
+        """Return True if a runtime error in one of these actions may have ended a search before the property failed.
+        A variable that never changes is the likelier reason why a property that reads it cannot fail."""
+        return not self.reads_constant and bool(self.writers & failed_actions)
+
+
+def property_inputs(build: ModelBuild, result: CheckResult, name: str) -> PropertyInputs:
+    system, variables = build.system(), list(build.model.variables)
+    properties: list[Any] = [*system.properties, *system.temporal]
+    reads = read_set(tuple(prop for prop in properties if prop.name == name))
+    constant = {index for index in reads if variables[index] in result.unchanged}
+    writers = frozenset(action.name for action in system.actions if reads & write_set((action.body,)))
+    return PropertyInputs(bool(reads - constant), bool(constant), writers)
+
+
 def run_mutation_stage(
     setup: CheckSetup,
-    props: Mapping[str, bool],
+    props: Mapping[str, PropertyInputs],
     *,
     workers: int,
     seconds: float,
     interrupted: Callable[[], bool],
 ) -> tuple[MutationSummary, list[ReceiptFinding], list[NoKillsInSample]]:
-    """Check a sample of mutants, and return the summary, the findings and the caveats. `props` maps each property name
-    to whether the property reads a variable that ever changes."""
+    """Check a sample of mutants, and return the summary, the findings and the caveats. `props` has the properties that
+    should kill a mutant, by name."""
     deadline, results = time.perf_counter() + seconds, dict[Mutant, MutantResult]()
 
     def record(result: MutantResult) -> None:
@@ -61,7 +89,9 @@ def run_mutation_stage(
     survivors = (result for result in counted if result.status == "survived")
     missed = min(survivors, key=lambda result: result.mutant.source_order, default=None)
     summary = MutationSummary(sum(result.status == "killed" for result in counted), len(counted), missed)
-    vacuous = unviolated() if len(unviolated()) == len(props) else [name for name in unviolated() if not props[name]]
+    failed_actions = {result.failed_action for result in counted}
+    idle = [name for name in unviolated() if not props[name].may_be_preempted(failed_actions)]
+    vacuous = idle if len(idle) == len(props) else [name for name in idle if not props[name].reads_changing]
     others = tuple(name for name in unviolated() if name not in vacuous)
     findings: list[ReceiptFinding] = []
     if vacuous:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
 from quorate.analyses.check.check import check
 from quorate.analyses.check.vacuity.vacuity import larger_parameters
@@ -21,24 +20,23 @@ from quorate.analyses.receipt.file_digests import digest_files, model_source_fil
 from quorate.analyses.receipt.larger_instances import (
     LargerInstances,
     check_larger_instances,
-    find_declared_violation,
+    check_lemmas,
     toggled_parameters,
     violation_finding,
 )
-from quorate.analyses.receipt.mutation_check import run_mutation_stage
+from quorate.analyses.receipt.mutation_check import property_inputs, run_mutation_stage
 from quorate.analyses.receipt.results import MutationSummary, Receipt
 from quorate.analyses.receipt.tautologies import find_tautologies
+from quorate.analyses.receipt.unchecked import fixed_sizes, untested_faults
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.ir_walk import read_set
-from quorate.data.errors import Diagnostic, Exit, QuorateError
+from quorate.data.errors import Diagnostic, Exit, InternalError, QuorateError
 from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.reasons.receipt_caveats import (
-    FAULT_CAVEATS,
     BeyondBoundsUnchecked,
     DeclaredViolation,
     DisabledActions,
-    FaultNotModeled,
     LargerSizesUnchecked,
+    LemmasUnchecked,
     NoConformanceTests,
     NoLivenessProperty,
     ReceiptCaveat,
@@ -54,10 +52,9 @@ from quorate.data.reasons.receipt_findings import (
     TrueByDefinition,
 )
 from quorate.data.results import CheckResult, ProofResult
-from quorate.data.trace import TEMPORAL_KINDS
-from quorate.data.verdict import Inconclusive, Vacuous, Violated
+from quorate.data.trace import TEMPORAL_KINDS, Trace
+from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code
 from quorate.host.processes import default_workers
-from quorate.language.faults.injection import with_faults
 from quorate.language.loading.importer import SITE_DIRECTORIES
 from quorate.language.model import Model
 from quorate.language.types import BoolType
@@ -86,6 +83,9 @@ def build_receipt(
         result = check(build, interrupted=interrupted)
         builder = _ReceiptBuilder(setup, result)
         builder.findings += _findings_from_check(model, result)
+        if not builder.findings and model.model_lemmas():
+            on_progress("checking the lemmas")
+            builder.evaluate_lemmas(build, interrupted)
         if not builder.findings:
             on_progress("checking beyond the bounds")
             builder.check_beyond_bounds(build, interrupted)
@@ -147,35 +147,57 @@ class _ReceiptBuilder:
         dead = [a.label for a in self.result.actions if a.is_off and a.name not in self.larger.enabled]
         self.findings += [DeadActions(tuple(dead))] if dead else []
 
-    def record_proof_failure(self, model: Model) -> None:
-        """Add a finding if the proof attempt found a runtime error, unless the model declares that violation."""
-        if self.proof is None or not isinstance(self.proof.verdict, Violated) or self.proof.verdict.trace.fault is None:
+    def evaluate_lemmas(self, build: ModelBuild, interrupted: Callable[[], bool]) -> None:
+        """Check the listed lemmas, so that moving a failing invariant into `lemmas` does not hide it."""
+        try:
+            verdict = check_lemmas(build, interrupted).verdict
+        except InternalError:
+            raise
+        except QuorateError as error:
+            self.caveats.append(LemmasUnchecked(error.message))
             return
-        current = model.parameter_values
+        if isinstance(verdict, Violated):
+            self.findings.append(_violated(verdict.trace))
+        elif exit_code(verdict) != 0:
+            self.caveats.append(LemmasUnchecked(f"the search was {verdict.name}"))
+
+    def record_proof_failure(self, model: Model) -> None:
+        """Record the counterexamples that the proof attempt found, which may have any parameter values."""
+        if self.proof is None:
+            return
+        current = {name: count.default for name, count in model._node_counts().items()} | model.parameter_values
         values = {name: value for name, value in self.proof.parameters.items() if current.get(name) != value}
-        finding = violation_finding(self.proof.verdict.trace, values)
-        self.findings += [finding] if find_declared_violation(type(model), finding) is None else []
+        verdicts = (self.proof.verdict, *(lemma.verdict for lemma in self.proof.lemmas))
+        trace = next((verdict.trace for verdict in verdicts if isinstance(verdict, Violated)), None)
+        if trace is not None and not values:
+            self.findings.append(_violated(trace))
+        elif trace is not None:
+            self.larger.add_violation(type(model), violation_finding(trace, values))
+            self.findings += self.larger.violations
 
     def check_mutants(self, build: ModelBuild, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:
         """Run mutation testing for the properties that are neither tautologies nor reachability goals."""
         names = [prop.name for prop in self.result.properties if prop.kind != "reachable"]
-        props = {name: self._reads_changing_variable(build, name) for name in names if name not in self.tautologies}
+        props = {name: property_inputs(build, self.result, name) for name in names if name not in self.tautologies}
         self.mutation, findings, caveats = run_mutation_stage(
             self.setup, props, workers=workers, seconds=seconds, interrupted=interrupted
         )
         self.findings += findings
         self.caveats += caveats
 
-    def _reads_changing_variable(self, build: ModelBuild, name: str) -> bool:
-        system, variables = build.system(), list(build.model.variables)
-        properties: list[Any] = [*system.properties, *system.temporal]
-        matching = tuple(prop for prop in properties if prop.name == name)
-        return any(variables[index] not in self.result.unchanged for index in read_set(matching))
+    def _proved_parameters(self) -> tuple[str, ...]:
+        """Return the parameters for all of whose values every safety and liveness property is proved."""
+        proof = self.proof
+        if proof is None or not isinstance(proof.verdict, Proved) or proof.possible_failures:
+            return ()
+        proved = {prop.name for prop in proof.properties if prop.proof is not None and prop.proof.for_any}
+        is_complete = all(prop.name in proved or prop.kind == "reachable" for prop in self.result.properties)
+        return proof.unbounded if is_complete else ()
 
     def finish(self, build: ModelBuild) -> Receipt:
         """Add the caveats about what was not checked, and return the receipt."""
         model, result = build.model, self.result
-        self.caveats += _untested_faults(self.setup, build)
+        self.caveats += untested_faults(model)
         if not any(prop.kind in (*TEMPORAL_KINDS, "reachable") for prop in result.properties):
             self.caveats.append(NoLivenessProperty())
         if result.cuts:
@@ -183,10 +205,11 @@ class _ReceiptBuilder:
         disabled = tuple(action.label for action in result.actions if action.is_off)
         self.caveats += [DisabledActions(disabled)] if disabled else []
         self.caveats += [DeclaredViolation(v.broken, v.parameters, name) for name, v in self.larger.declared]
-        proved = () if self.proof is None or self.proof.possible_failures else self.proof.unbounded
-        held = {name: value for values in self.larger.holds for name, value in values.items() if name not in proved}
+        sizes = {name: value for values in self.larger.holds for name, value in values.items() if type(value) is int}
+        held = {name: value for name, value in sizes.items() if name not in self._proved_parameters()}
         if held:
             self.caveats.append(LargerSizesUnchecked(held))
+        self.caveats += [*self.larger.unchecked, *fixed_sizes(model)]
         self.caveats += [] if self.tests else [NoConformanceTests()]
         return Receipt(
             self.setup.spec,
@@ -207,10 +230,14 @@ def _project_files(tests: Sequence[Path], evidence: Sequence[ConformanceEvidence
         yield from (file for file in record.implementation_files(tests) if not set(SITE_DIRECTORIES) & set(file.parts))
 
 
+def _violated(trace: Trace) -> PropertyViolated:
+    return PropertyViolated(trace.property or trace.kind, len(trace.steps) - 1)
+
+
 def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptFinding]:
     match result.verdict:
         case Violated(trace):
-            yield PropertyViolated(trace.property or trace.kind, len(trace.steps) - 1)
+            yield _violated(trace)
         case Inconclusive(reason) | Vacuous(reason):
             yield CheckUndecided(reason)
     dead = tuple(action.label for action in result.actions if not action.enabled and not action.is_off)
@@ -227,13 +254,3 @@ def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptF
                 yield IneffectiveCode(f"{name} never changes")
     if all(prop.kind == "reachable" for prop in result.properties):
         yield NoFalsifiableProperty()
-
-
-def _untested_faults(setup: CheckSetup, build: ModelBuild) -> Iterator[FaultNotModeled]:
-    """If the check injected no faults, yield a caveat for each kind of fault that it could have injected."""
-    for kind in () if setup.faults else FAULT_CAVEATS:
-        try:
-            with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)
-        except QuorateError:
-            continue
-        yield FaultNotModeled(kind)

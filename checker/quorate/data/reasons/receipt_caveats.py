@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from enum import Enum
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import join_names
@@ -26,6 +27,29 @@ class LargerSizesUnchecked:
     """A caveat that the model was checked only up to these parameter values."""
 
     parameters: Mapping[str, object]
+
+
+@dataclass(frozen=True)
+class InstanceUnchecked:
+    """Neighboring parameter values at which the model was not shown to hold. `why` is empty if they were not tried."""
+
+    parameters: Mapping[str, object]
+    why: str = ""
+
+
+@dataclass(frozen=True)
+class SizeNotRaised:
+    """A `size`, such as "workers=1", that the model does not allow a receipt to raise."""
+
+    size: str
+    why: str
+
+
+@dataclass(frozen=True)
+class LemmasUnchecked:
+    """Listed lemmas that were not evaluated in every reachable state."""
+
+    why: str
 
 
 @dataclass(frozen=True)
@@ -74,6 +98,9 @@ ReceiptCaveat: TypeAlias = (
     FaultNotModeled
     | NoLivenessProperty
     | LargerSizesUnchecked
+    | InstanceUnchecked
+    | SizeNotRaised
+    | LemmasUnchecked
     | BeyondBoundsUnchecked
     | DisabledActions
     | DeclaredViolation
@@ -99,6 +126,12 @@ def describe_caveat(caveat: ReceiptCaveat) -> str:
             return "liveness: no property requires progress"
         case LargerSizesUnchecked(parameters):
             return f"instances larger than {_format_parameters(parameters)}"
+        case InstanceUnchecked(parameters, why):
+            return _format_parameters(parameters) + (f": {why}" if why else "")
+        case SizeNotRaised(size, why):
+            return f"sizes beyond {size} ({why})"
+        case LemmasUnchecked(why):
+            return f"the lemmas: {why}"
         case BeyondBoundsUnchecked(bounds):
             return f"states far beyond the bound{'s' * (len(bounds) > 1)} {join_names(bounds)}"
         case DisabledActions(actions):
@@ -116,4 +149,6 @@ def describe_caveat(caveat: ReceiptCaveat) -> str:
 
 
 def _format_parameters(parameters: Mapping[str, object]) -> str:
-    return join_names([f"{name}={value}" for name, value in parameters.items()])
+    return join_names(
+        [f"{name}={value.value if isinstance(value, Enum) else value}" for name, value in parameters.items()]
+    )

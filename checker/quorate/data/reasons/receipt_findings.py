@@ -51,10 +51,11 @@ class HiddenByBound:
 
 @dataclass(frozen=True)
 class ViolatedAtLargerParameter:
-    """An unexpected violation that appears when one parameter is raised to its next value."""
+    """An unexpected violation or failing step at other parameter values than the receipt's."""
 
     broken: str
     parameters: Mapping[str, object]
+    is_network_full: bool = False
 
 
 # -- the properties
@@ -180,6 +181,7 @@ STORED_KINDS: dict[type[ReceiptFinding], str] = {
     UnreportedActions: "NobodyReports",
 }
 """The value of `doubts[].kind` in a stored receipt, which must not change when a class is renamed."""
+_FAILING_STEPS = {"assertions": "an assertion", "no fault": "a step"}
 
 
 def describe_finding(finding: ReceiptFinding) -> str:
@@ -195,11 +197,13 @@ def describe_finding(finding: ReceiptFinding) -> str:
         case NoFalsifiableProperty():
             return "the model has no property that a step could violate"
         case HiddenByBound(broken, bound):
-            return f"{broken} fails just beyond the bound {bound}"
+            return f"{_FAILING_STEPS.get(broken, broken)} fails just beyond the bound {bound}"
         case ViolatedAtLargerParameter(broken, parameters):
             values = join_names([f"{name}={value}" for name, value in parameters.items()])
-            subject = {"assertions": "an assertion", "no fault": "a step"}.get(broken, broken)
-            return f"{subject} fails with {values}"
+            failure = (
+                "a network overflows" if finding.is_network_full else f"{_FAILING_STEPS.get(broken, broken)} fails"
+            )
+            return f"{failure} with {values}"
         case TrueByDefinition(properties):
             verb = "is" if len(properties) == 1 else "are"
             return f"{join_names(properties)} {verb} true by definition, regardless of the actions"
@@ -238,6 +242,8 @@ def finding_hint(finding: ReceiptFinding) -> str | None:
             return "fix the action's require(...), or remove the action"
         case HiddenByBound():
             return "fix the design, or add a require(...) that states why the step cannot happen"
+        case ViolatedAtLargerParameter(is_network_full=True):
+            return "compute the network's capacity= from the parameters, or limit the sends with within(...)"
         case ViolatedAtLargerParameter(broken, parameters):
             values = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
             return (

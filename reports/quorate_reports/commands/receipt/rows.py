@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from quorate.analyses.mutation.mutants import Mutant
+from quorate.analyses.mutation.mutants import UNIQUE_DROPPED, Mutant
 from quorate.analyses.receipt.code_evidence import ConformanceEvidence
 from quorate.analyses.receipt.results import MutationSummary, Receipt
 from quorate.data.errors import join_names
@@ -117,6 +117,8 @@ def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
 
 def describe_mutant(mutant: Mutant) -> str:
     """Describe a mutant in a few words, such as `stop() without require(self.runs)`."""
+    if mutant.operator == UNIQUE_DROPPED:
+        return f"{mutant.method} with unique={_truncate(mutant.edits[0].replacement)}"
     lines = [(" ".join(" ".join(part).split()) for part in hunk) for hunk in mutant.hunks()]
     old, new = (next(iter(parts), "") for parts in zip(*lines, strict=True))
     if new == "pass":

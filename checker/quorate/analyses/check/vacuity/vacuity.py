@@ -61,7 +61,7 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
 def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
     """Yield one `{name: value + 1}` override for each integer parameter and each count of symmetric nodes."""
     # asymmetric nodes have fixed roles, so their number is not a free parameter
-    counts: dict[str, Param] = dict(model._node_counts())
+    counts: dict[str, Param] = {name: count for name, count in model._node_counts().items() if count.name == name}
     symmetric = {name: count for name, count in counts.items() if model.lookup(name).symmetric is not False}
     current = {name: count.default for name, count in symmetric.items()} | model.parameter_values
     for name, value in increment_parameters({**symmetric, **model.parameters()}, current).items():  # type: ignore[arg-type]
