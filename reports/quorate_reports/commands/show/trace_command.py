@@ -22,8 +22,8 @@ from quorate_reports.cli.git_revisions import open_model
 from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.rerun import TraceReplay, replay_saved_trace
-from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder
 from quorate_reports.cli.trace_model_lookup import is_shipped_model, resolve_trace_model
+from quorate_reports.commands.show.latest_trace import find_latest_trace, find_latest_trace_of
 from quorate_reports.commands.show.options import ShowOptions, is_trace_file, resolve_format, write_output_file
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import build_diagram
@@ -42,7 +42,7 @@ TRACE_FORMATS: tuple[TraceFormat, ...] = get_args(TraceFormat)
 
 def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
     """Show a trace, or with `--why` explain a step in one of its states. Return the exit code."""
-    path, spec = _locate_trace(options)
+    path, spec = _locate_trace(options, errors)
     trace = read_trace(path)
     if options.why is not None:
         return _explain_step(options, page, errors, trace, spec)
@@ -90,25 +90,17 @@ def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
     return int(replay.result.exit_code) if replay is not None and spec is not None else 0
 
 
-def _locate_trace(options: ShowOptions) -> tuple[Path, str | None]:
+def _locate_trace(options: ShowOptions, errors: TextPage) -> tuple[Path, str | None]:
     """Return the path of the trace file, and the model spec if the user gave one."""
     subject = options.subject
     if subject is None:
-        return find_latest_trace(Path(DEFAULT_OUT_FOLDER)), options.model
+        path = find_latest_trace() if options.model is None else find_latest_trace_of(options.model, errors)
+        return path, options.model
     if is_trace_file(subject):
         return Path(subject), options.model
     if options.model is not None:
         raise UsageError(f"two models were given: {subject} and {options.model}", hint="remove one of them")
-    return find_latest_trace(default_out_folder(subject)), subject
-
-
-def find_latest_trace(folder: Path) -> Path:
-    """Return the most recently modified trace file under `folder`. Raises UsageError if there is none."""
-    candidates = [(path.stat().st_mtime_ns, path) for path in folder.rglob("*.trace.json")]
-    if not candidates:
-        hint = "run `quorate check MODEL` to find one, or `quorate show MODEL` for the state graph"
-        raise UsageError(f"no counterexample has been saved in {folder}", hint=hint)
-    return max(candidates)[1]
+    return find_latest_trace_of(subject, errors), subject
 
 
 def _try_replay(trace: Trace, spec: str | None, faults: FaultBudgets | None, errors: TextPage) -> TraceReplay | None:
