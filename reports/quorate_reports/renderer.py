@@ -19,6 +19,7 @@ from quorate.data.errors import UsageError
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
+from quorate.host.user_files import write_user_file
 from quorate_reports.commands.probabilistic.text import format_answer, write_chance_report
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
 from quorate_reports.commands.repair.text import repair_headline, write_repairs
@@ -138,7 +139,7 @@ def save(result: Trace, path: Path) -> None:
     for suffix, serialize in SERIALIZERS.items():
         if path.name.endswith(suffix):
             content = serialize(result)
-            path.write_bytes(content if isinstance(content, bytes) else content.encode(errors="backslashreplace"))
+            write_user_file(path, content if isinstance(content, bytes) else content.encode(errors="backslashreplace"))
             return
     raise UsageError(f"cannot save a trace as {path.name}: unknown suffix", hint=f"use one of {', '.join(SERIALIZERS)}")
 

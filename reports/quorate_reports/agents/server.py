@@ -14,6 +14,7 @@ from mcp.server.mcpserver import Context, MCPServer
 from mcp.types import CallToolResult, InputRequiredResult, ToolAnnotations
 
 from quorate.data.errors import QuorateError
+from quorate.host.user_files import write_user_file
 from quorate_reports import cli
 from quorate_reports.agents.limited_process import ToolLimits, run_limited
 from quorate_reports.agents.project_root import ProjectRoot
@@ -118,8 +119,7 @@ class McpTools:
             return await self._run(["new", relative, f"--like={like}"], good=f"run check({file!r}) to find the bug")
         path = self.project.root / relative
         path.parent.mkdir(parents=True, exist_ok=True)
-        with path.open("x", encoding="utf-8", newline="\n") as out:
-            out.write(text)
+        write_user_file(path, text.encode(), replaces="nothing")
         return await self._run(["check", relative, "--only-read"], good=f"run check({file!r}) to verify it")
 
     async def check(self, model: str, parameters: dict[str, int | bool | str] | None = None) -> ToolAnswer:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
 from quorate.execution.rerun import model_for_trace
-from quorate.host.files import replace_file
+from quorate.host.user_files import require_replaceable, write_user_file
 from quorate.language.loading.finder import split_spec
 from quorate_reports.formats.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
 
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from quorate.language.model import Model
 
 DEFAULT_OUT_FOLDER = "quorate-out"
+REPORT_SUFFIXES, REPORT_PREFIXES = (".html", ".htm", ".svg"), (b"<!doctype html", b"<svg", b"<?xml")
 
 
 def save_traces(traces: Sequence[Trace], folder: Path, model: type[Model] | None = None) -> Iterator[Path]:
@@ -36,7 +37,7 @@ def save_traces(traces: Sequence[Trace], folder: Path, model: type[Model] | None
             stem = f"{stem}-{counts[key]}"
         folder.mkdir(parents=True, exist_ok=True)
         for suffix, content in _render_trace_files(trace, model):
-            yield write_atomically(folder / f"{stem}{suffix}", content)
+            yield write_user_file(folder / f"{stem}{suffix}", content)
 
 
 def try_save_traces(
@@ -96,12 +97,28 @@ def require_writable(folder: Path, option: str) -> None:
         raise UsageError(f"{option} {folder}: cannot save files there: {reason}", hint="choose another folder")
 
 
-def write_atomically(path: Path, content: bytes) -> Path:
-    """Write a file through a temporary file and a rename, and return its path. Raises OSError."""
-    temporary = path.with_name(f"{path.name}.{os.getpid()}.part")
+def require_report_file(path: Path, option: str) -> None:
+    """Raise UsageError if an HTML or SVG report cannot be written to `path`, or would replace another kind of file."""
+    if os.path.isdir(path):  # noqa: PTH112 - unlike `Path.is_dir`, it never raises
+        raise UsageError(f"{option} {path} is a folder", hint=f"name a file, such as {path / 'report.html'}")
     try:
-        temporary.write_bytes(content)
-        replace_file(temporary, path)
-    finally:
-        temporary.unlink(missing_ok=True)
-    return path
+        if path.is_file() or not path.exists():
+            require_writable(path.parent, f"{option} folder")
+        require_replaceable(path)
+        is_other = path.is_file() and path.resolve().suffix.lower() not in REPORT_SUFFIXES
+        if not is_other or not path.stat().st_size or path.read_bytes().lower().startswith(REPORT_PREFIXES):
+            return
+        reason = "it exists and is not a report"
+    except OSError as error:
+        reason = error.strerror or str(error)
+    raise UsageError(f"{option} {path} cannot be written: {reason}", hint="choose another file name")
+
+
+def save_report(path: Path, text: str) -> None:
+    """Write an HTML or SVG report, creating its folder. Raises UsageError."""
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        write_user_file(path, text.encode(errors="backslashreplace"))
+    except OSError as error:
+        message = f"the report cannot be saved as {path}: {error.strerror or error}"
+        raise UsageError(message, hint="choose another file name") from None

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from quorate.data.errors import Exit
+from quorate_reports.agents import install
 from quorate_reports.agents.install import SKILL_DIRS, SKILL_FILE
 from quorate_reports.cli.command_table import COMMANDS
 
@@ -36,3 +37,26 @@ def test_skill_mentions_only_existing_commands():
 @pytest.mark.parametrize("words", [["agent"], ["agent", "remove"], ["agent", "install", "missing"]])
 def test_invalid_agent_arguments_are_usage_errors(quorate, words):
     assert quorate(*words).code == Exit.USAGE
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-8-sig", "utf-16", "utf-32"])
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+def test_note_uses_the_encoding_and_line_endings_of_the_file(quorate, tmp_path, encoding, newline):
+    text = "Grüße\nTo deploy, see skills/deploy/SKILL.md.\n"
+    (tmp_path / "AGENTS.md").write_text(text, encoding, newline=newline)
+    for _ in range(2):
+        assert quorate("agent", "install", tmp_path).code == Exit.HOLDS
+    assert (tmp_path / "AGENTS.md").read_bytes() == (text + install.AGENTS_NOTE).replace("\n", newline).encode(encoding)
+
+
+def test_update_replaces_only_an_unedited_skill(quorate, tmp_path, monkeypatch):
+    quorate("agent", "install", tmp_path)
+    edited, unedited = (tmp_path / folder / "SKILL.md" for folder in SKILL_DIRS)
+    edited.write_bytes(b"Our own rule.\n")
+    unedited.write_bytes(unedited.read_bytes().replace(b"\n", b"\r\n"))
+    monkeypatch.setattr(install, "SKILL_FILE", tmp_path / "SKILL.md")
+    install.SKILL_FILE.write_bytes(b"The next version.\n")
+    assert "kept your edits" in quorate("agent", "install", tmp_path).err
+    assert edited.read_bytes() == b"Our own rule.\n"
+    assert edited.with_name("SKILL.md.new").read_bytes() == b"The next version.\n"
+    assert unedited.read_bytes() == b"The next version.\r\n"

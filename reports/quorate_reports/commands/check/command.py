@@ -19,7 +19,7 @@ from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
-from quorate_reports.cli.save_trace import require_writable
+from quorate_reports.cli.save_trace import require_report_file
 from quorate_reports.commands.check.next_commands import suggest_next_steps, suggest_reduce
 from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
@@ -234,9 +234,7 @@ def _validate_report_path(path: Path, grid: ParameterGrid) -> None:
     """Raise UsageError before the search starts if the HTML report cannot be written."""
     if grid.swept:
         raise UsageError("--report cannot be used with a sweep", hint="give each parameter one value")
-    if path.is_dir():
-        raise UsageError(f"--report {path} is a folder", hint=f"name a file, such as {path / 'report.html'}")
-    require_writable(path.parent, "--report folder")
+    require_report_file(path, "--report")
 
 
 def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:

@@ -17,7 +17,7 @@ from quorate.data.verdict import Inconclusive, Violated
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.progress import ProgressLine
 from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
-from quorate_reports.cli.save_trace import default_out_folder, try_save_traces, write_atomically
+from quorate_reports.cli.save_trace import default_out_folder, save_report, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.commands.check.spill_to_disk import should_spill, unused_store_folder
@@ -142,10 +142,9 @@ class CheckRunner:
 
         page = check_to_html(check.result, reproduce=check.reproduce, notes=check.notes, model=check.instance)
         try:
-            path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, page.encode(errors="backslashreplace"))
-        except OSError as error:
-            self._report_save_error(f"the report cannot be saved as {path}: {error.strerror or error}")
+            save_report(path, page)
+        except UsageError as error:
+            self._report_save_error(error.message)
             return check
         return replace(check, files=(*check.files, path))
 

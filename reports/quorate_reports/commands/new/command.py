@@ -11,6 +11,7 @@ from pathlib import Path, PurePosixPath
 
 from quorate.data.errors import Exit, UsageError, did_you_mean
 from quorate.host import shell
+from quorate.host.user_files import write_user_file
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate_reports.cli.options import argument, option
 from quorate_reports.cli.starter_models import STARTERS, read_starter
@@ -47,8 +48,7 @@ def run(options: NewOptions, page: TextPage, errors: TextPage, interrupted: Call
 def _write_starter(file: Path, name: str, page: TextPage) -> int:
     _validate_file_name(file)
     try:
-        with file.open("xb") as out:
-            out.write(read_starter(name))
+        write_user_file(file, read_starter(name), replaces="nothing")
     except FileExistsError:
         raise UsageError(f"{file} already exists", hint="choose another name") from None
     except OSError as error:
@@ -108,7 +108,7 @@ def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:
         try:
             for path, text in files.items():
                 (folder / path).parent.mkdir(parents=True, exist_ok=True)
-                (folder / path).write_text(text, encoding="utf-8", newline="\n")
+                write_user_file(folder / path, text.encode(), replaces="nothing")
         except OSError:
             for written in {folder / path.parts[0] for path in files} if folder.is_dir() else ():
                 shutil.rmtree(written) if written.is_dir() else written.unlink(missing_ok=True)

@@ -30,7 +30,7 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.save_trace import default_out_folder, require_writable, try_save_traces, write_atomically
+from quorate_reports.cli.save_trace import default_out_folder, require_report_file, save_report, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.probabilistic.json import chance_to_data
 from quorate_reports.commands.probabilistic.plots import plot_results
@@ -91,9 +91,9 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
         raise UsageError(
             "--report does not support a parameter sweep", hint="give each parameter one value, or use --plot"
         )
-    for flag, path in (("--plot in", options.plot), ("--report in", options.report)):
+    for flag, path in (("--plot", options.plot), ("--report", options.report)):
         if path is not None:
-            require_writable(path.parent, flag)
+            require_report_file(path, flag)
     rates = None if options.measured is None else load_measured_rates(options.measured, instances[0])
     results = [
         quorate.how_likely(
@@ -120,11 +120,11 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
     else:
         write_chance_report(page, results[0])
     if options.plot is not None:
-        _write_output(options.plot, plot_results(results, points.swept))
+        save_report(options.plot, plot_results(results, points.swept))
     if options.report is not None:
         from quorate_reports.commands.probabilistic.html import render_chance_html
 
-        _write_output(options.report, render_chance_html(results[0], reproduce=reproduce, model=instances[0]))
+        save_report(options.report, render_chance_html(results[0], reproduce=reproduce, model=instances[0]))
     traces = [] if points.swept else [answer.run[0] for answer in results[0].answers if answer.run is not None]
     if traces:
         out_dir = options.folder or default_out_folder(options.model)
@@ -155,8 +155,3 @@ def load_measured_rates(path: Path, model: Model) -> dict[str, float]:
         hint = "log both the start and the end of each action"
         raise UsageError(f"{path} has no durations for {join_names(missing)}", hint=hint)
     return {name: 1 / duration for name, duration in seconds.items() if duration}
-
-
-def _write_output(path: Path, text: str) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    write_atomically(path, text.encode(errors="backslashreplace"))

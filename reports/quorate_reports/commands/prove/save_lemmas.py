@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.host.user_files import write_user_file
 from quorate.language.loading.importer import MODULE_PREFIX
 
 if TYPE_CHECKING:
@@ -31,8 +32,12 @@ def validate_save_path(file: Path) -> None:
 
 def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:
     """Write lemmas to `file` as a Python module. Raises UsageError if the write fails."""
+    content = format_lemma_module(file.stem, model, lemmas).encode()
     try:
-        file.write_text(format_lemma_module(file.stem, model, lemmas), encoding="utf-8", newline="\n")
+        # The file may have been created or replaced during the proof.
+        previous = file.read_bytes() if file.exists() else None
+        validate_save_path(file)
+        write_user_file(file, content, replaces="nothing" if previous is None else previous)
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
 

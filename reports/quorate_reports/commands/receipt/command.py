@@ -13,6 +13,7 @@ from quorate.analyses.mutation.mutation_testing import CheckSetup
 from quorate.analyses.receipt.receipt import DEFAULT_RECEIPT_SECONDS, build_receipt
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.errors import UsageError
+from quorate.host.user_files import write_user_file
 from quorate.language.loading.finder import find_model, split_spec
 from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
@@ -30,7 +31,7 @@ from quorate_reports.cli.options import (
 from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_seconds
-from quorate_reports.cli.save_trace import default_out_folder, write_atomically
+from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.prove.command import free_parameters
 from quorate_reports.commands.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
@@ -99,7 +100,7 @@ class ReceiptCommand:
         out_dir = self.options.folder or default_out_folder(self.options.model)
         try:
             out_dir.mkdir(parents=True, exist_ok=True)
-            write_atomically(out_dir / RECEIPT_FILE, text.encode())
+            write_user_file(out_dir / RECEIPT_FILE, text.encode())
         except OSError as error:
             raise UsageError(f"the receipt cannot be saved in {out_dir}: {error.strerror or error}") from None
         match self.options.format:

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, UsageError
+from quorate.host import shell
 from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.user_files import write_user_file
 from quorate.language.loading.finder import find_model
 from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
@@ -29,15 +32,16 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.quantities import parse_seconds
-from quorate_reports.cli.save_trace import default_out_folder, require_writable, write_atomically
+from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, require_report_file, save_report
 from quorate_reports.commands.repair.code_advice import describe_code_change, find_conformance_test
-from quorate_reports.commands.repair.json import load_saved_repair, repair_result_to_data
+from quorate_reports.commands.repair.json import repair_result_to_data
+from quorate_reports.commands.repair.listing import Listing, RepairStore
 from quorate_reports.commands.repair.text import write_repairs
-from quorate_reports.text.console import GOOD, TextPage
+from quorate_reports.text.console import GOOD, WARN, TextPage
 from quorate_reports.text.values import printable
 
 if TYPE_CHECKING:
-    from quorate.analyses.repair.results import FileChange, MendResult
+    from quorate.analyses.repair.results import MendResult
 
 REPORT_FILE = "mend.json"
 
@@ -54,7 +58,11 @@ class MendOptions:
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     apply: int | None = option(
-        "--apply", "Apply repair number N to the source file.", metavar="N", type=int_range(1, 99), rerun=False
+        "--apply",
+        "Apply repair N of the last list to the source.",
+        metavar="N",
+        type=int_range(1, 99),
+        rerun=False,
     )
     max_time: str | None = max_time_option("Time limit for the search (90, 90s, 5m).  [default: 60s]")
     folder: Path | None = folder_option()
@@ -67,39 +75,41 @@ class MendOptions:
 class RepairCommand:
     """One invocation of `quorate mend`, which writes its report to `page`."""
 
-    def __init__(self, options: MendOptions, page: TextPage, interrupted: Callable[[], bool] | None = None) -> None:
-        self.options, self.page, self.interrupted = options, page, interrupted
-        points = parse_parameters(find_model(options.model), options.parameters)
+    def __init__(self, options: MendOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool]) -> None:
+        self.options, self.page, self.errors, self.interrupted = options, page, errors, interrupted
+        model = find_model(options.model)
+        points = parse_parameters(model, options.parameters)
         if points.swept:
             raise UsageError("mend does not support parameter sweeps", hint="give each parameter one value")
-        self.point: Mapping[str, Any] = points.points[0]
-        self.report_path = (options.folder or default_out_folder(options.model)) / REPORT_FILE
+        self.model = model(**points.points[0])
         self.reproduce = shell_command("mend", options)
+        # `--apply` finds the list only in the same output folder.
+        self.list_command = self.reproduce + (f" --out {shell.quote(str(options.folder))}" if options.folder else "")
+        problem = repr((sorted(self.model.parameter_values.items()), sorted((options.faults or {}).items())))
+        self.store = RepairStore(model, options.folder or Path(DEFAULT_OUT_FOLDER), self.list_command, problem)
 
     def run(self) -> int:
         """Report the repairs, or apply one if `--apply` is given. Return the exit code."""
-        if self.options.apply is None:
-            if self.options.report is not None:
-                require_writable(self.options.report.parent, "--report in")
-            result = self._search()
-            code = _exit_code(result)
-            if self.options.report is not None:
-                from quorate_reports.commands.repair.html import render_repair_page
+        if self.options.apply is not None:
+            self._apply_repair(self.options.apply)
+            return int(Exit.HOLDS)
+        if self.options.report is not None:
+            require_report_file(self.options.report, "--report")
+        result, listing = self._search()
+        self._save_listing(result, listing)
+        if self.options.report is not None:
+            from quorate_reports.commands.repair.html import render_repair_page
 
-                write_atomically(self.options.report, render_repair_page(result, reproduce=self.reproduce).encode())
-            if is_json(self.options.format):
-                self.page.verbatim(json.dumps(self._to_data(result), indent=2))
-            else:
-                write_repairs(self.page, result)
-                if result.changes:
-                    self._write_code_advice(result)
-                    self.page.blank()
-                    self.page.verbatim(f"{self.reproduce} --apply 1")
-            return int(code)
-        # Reuse the repair that was last reported under this number, unless the files have changed since.
-        saved = load_saved_repair(self.report_path, self.reproduce, self.options.apply)
-        self._apply_repair(self._select_repair(self._search(), self.options.apply) if saved is None else saved)
-        return int(Exit.HOLDS)
+            save_report(self.options.report, render_repair_page(result, reproduce=self.reproduce))
+        if is_json(self.options.format):
+            self.page.verbatim(json.dumps(self._to_data(result), indent=2))
+        else:
+            write_repairs(self.page, result)
+            if result.changes:
+                self._write_code_advice(result)
+                self.page.blank()
+                self.page.verbatim(f"{self.list_command} --apply 1")
+        return int(_exit_code(result))
 
     def _write_code_advice(self, result: MendResult) -> None:
         """Explain how to apply the best repair to the real code, if a conformance test links it to the model."""
@@ -108,48 +118,42 @@ class RepairCommand:
             self.page.blank()
             self.page.line(f"In the code that {printable(str(test))} tests against this model: {printable(advice)}.")
 
-    def _search(self) -> MendResult:
-        """Search for repairs, and save the result for a later `--apply`."""
+    def _search(self) -> tuple[MendResult, Listing]:
+        """Search for repairs. Raises UsageError if a source file changes meanwhile."""
         from quorate.analyses.repair.repair import DEFAULT_REPAIR_SECONDS, mend
 
         options = self.options
         seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else DEFAULT_REPAIR_SECONDS
-        with DeferredInterrupt() as interrupt:
-            result = mend(
-                find_model(options.model)(**self.point),
-                faults=options.faults,
-                max_time=seconds,
-                interrupted=self.interrupted or interrupt,
-            )
         try:
-            self.report_path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(self.report_path, json.dumps(self._to_data(result), indent=2).encode())
-        except OSError:
-            # Without the saved report, `--apply` simply repeats the search.
-            pass
-        return result
+            result = mend(self.model, faults=options.faults, max_time=seconds, interrupted=self.interrupted)
+            return result, self.store.list_repairs(result)
+        except Exception:
+            # Patching a file that no longer matches its syntax tree can fail in any way, so report the cause.
+            self.store.require_unchanged()
+            raise
+
+    def _save_listing(self, result: MendResult, listing: Listing) -> None:
+        """Save the repairs for a later `--apply`, and the JSON report."""
+        folder = self.options.folder or default_out_folder(self.options.model)
+        try:
+            self.store.save(listing)
+        except OSError as error:
+            message = f"the list cannot be saved ({error.strerror or error}), so --apply may number repairs differently"
+            self.errors.line(("warning: ", WARN), message, wraps=False)
+        with suppress(OSError):
+            folder.mkdir(parents=True, exist_ok=True)
+            write_user_file(folder / REPORT_FILE, json.dumps(self._to_data(result), indent=2).encode())
 
     def _to_data(self, result: MendResult) -> dict[str, Any]:
         return repair_result_to_data(result, _exit_code(result), self.reproduce)
 
-    @staticmethod
-    def _select_repair(result: MendResult, number: int) -> Sequence[FileChange]:
-        if number > len(result.changes):
-            hint = f"choose a number up to {len(result.changes)}" if result.changes else "the search found no repair"
-            raise UsageError(f"there is no repair {number}", hint=hint)
-        return result.changes[number - 1].files
-
-    def _apply_repair(self, files: Sequence[FileChange]) -> None:
-        """Write a repair to the source files and print its diff."""
-        for file in files:
-            diff = file.diff()
-            try:
-                # Preserve symbolic links and file permissions.
-                path, mode = file.path.resolve(), file.path.stat().st_mode
-                write_atomically(path, file.content()).chmod(mode)
-            except OSError as error:
-                raise UsageError(f"{file.path} cannot be written: {error.strerror or error}") from None
-            self.page.line(("changed ", GOOD), printable(str(file.path)))
+    def _apply_repair(self, number: int) -> None:
+        """Write a repair from the last list, or from a new search if none was listed, and print its diff."""
+        listing = self.store.load() or self._search()[1]
+        if self.interrupted():
+            raise KeyboardInterrupt
+        for path, diff in self.store.apply(listing, number, self.interrupted):
+            self.page.line(("changed ", GOOD), printable(str(path)))
             self.page.verbatim("\n".join(printable(line) for line in diff.split("\n")), indent=4)
 
 
@@ -160,4 +164,5 @@ def _exit_code(result: MendResult) -> Exit:
 
 
 def run(options: MendOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    return RepairCommand(options, page, interrupted).run()
+    with DeferredInterrupt() as pressed:
+        return RepairCommand(options, page, errors, lambda: pressed() or bool(interrupted and interrupted())).run()

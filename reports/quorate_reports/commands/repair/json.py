@@ -1,14 +1,12 @@
-"""The JSON report of `mend`, and the loading of a saved repair for `--apply`."""
+"""The JSON report of `mend`."""
 
 from __future__ import annotations
 
-import json
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
 from quorate.host.files import relative_path
-from quorate.language.source.edits import FileText, TextEdit
+from quorate.language.source.edits import FileText
 from quorate_reports.commands.repair.code_advice import describe_code_change
 
 if TYPE_CHECKING:
@@ -50,22 +48,3 @@ def _file_to_data(file: FileChange) -> dict[str, Any]:
         "diff": file.diff(),
         "edits": [vars(edit) for edit in file.edits],
     }
-
-
-def load_saved_repair(report: Path, reproduce: str, number: int) -> list[FileChange] | None:
-    """Load repair `number` from a saved report. Return None if it is missing or the command or files have changed."""
-    from quorate.analyses.repair.results import FileChange
-
-    try:
-        data = json.loads(report.read_text(encoding="utf-8"))
-        if data["reproduce"] != reproduce:
-            return None
-        changes = []
-        for file in data["changes"][number - 1]["files"]:
-            path = Path(file["file"])
-            if FileText(path).digest != file["digest"]:
-                return None
-            changes.append(FileChange(path, tuple(TextEdit(**edit) for edit in file["edits"])))
-        return changes
-    except (OSError, ValueError, TypeError, KeyError, IndexError):
-        return None

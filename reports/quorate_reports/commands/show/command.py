@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 
 from quorate.data.errors import UsageError
@@ -12,6 +13,8 @@ from quorate_reports.text.console import TextPage
 def run(options: ShowOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     if options.at is not None and options.why is None:
         raise UsageError("--at requires --why", hint="name a step, as in --why 'take(w1)' --at 3")
+    if options.out and options.subject and os.path.realpath(options.out) == os.path.realpath(options.subject):
+        raise UsageError(f"--out {options.out} would overwrite the input", hint="choose another file name")
     if options.subject is None or is_trace_file(options.subject) or options.why is not None:
         from quorate_reports.commands.show.trace_command import show_trace
 

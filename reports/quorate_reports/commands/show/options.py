@@ -8,10 +8,10 @@ from typing import TypeVar
 
 from quorate.data.errors import UsageError
 from quorate.host.input import is_piped, read_input_bytes
+from quorate.host.user_files import write_user_file
 from quorate.language.loading.finder import split_spec
 from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import OUTPUT, argument, faults_option, int_range, option, parameters_option
-from quorate_reports.cli.save_trace import write_atomically
 from quorate_reports.text.console import OutputError
 
 TRACE, GRAPH = "traces", "state graphs"
@@ -126,6 +126,6 @@ def write_output_file(path: Path, content: bytes) -> None:
     """Write a file atomically, creating its parent folders. Raises OutputError."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(path, content)
+        write_user_file(path, content)
     except OSError as error:
         raise OutputError(f"{path} cannot be written: {error.strerror or error}") from None

@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Exit, NothingCheckedError, UsageError
 from quorate.host.processes import default_workers
+from quorate.host.user_files import write_user_file
 from quorate_reports.cli.options import (
     folder_option,
     max_time_option,
@@ -22,7 +23,7 @@ from quorate_reports.cli.options import (
     variadic_argument,
 )
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.save_trace import require_writable, write_atomically
+from quorate_reports.cli.save_trace import require_writable
 from quorate_reports.commands.suite.baseline import compare_with_baseline, format_baseline, read_baseline
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
 from quorate_reports.commands.suite.progress import SuiteProgressTable
@@ -196,7 +197,7 @@ class TestCommand:
             if item.counts is not None and not (item.problems and item.entry.name in updated):
                 updated[item.entry.name] = item.counts
         try:
-            write_atomically(suite.lock, format_baseline(updated).encode())
+            write_user_file(suite.lock, format_baseline(updated).encode())
         except OSError as error:
             raise UsageError(f"{suite.lock} cannot be written: {error.strerror}") from None
         if self.options.format == "text":

@@ -1,0 +1,122 @@
+"""The one function that writes files in a user's project: sources, baselines, traces and reports."""
+
+from __future__ import annotations
+
+import errno
+import os
+import shutil
+import stat
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import BinaryIO, Literal
+
+from quorate.host.digest import digest
+from quorate.host.files import replace_file
+
+SOURCE_SUFFIXES = (".py", ".pyi", ".ipynb", ".toml", ".tla", ".cfg")
+"""The suffixes of files that generated output never replaces."""
+LOCK_WAIT_SECONDS = 5.0
+
+
+class FileChangedError(OSError):
+    """A refusal to replace a file that no longer has the content from which its new content was computed."""
+
+    def __init__(self, path: Path) -> None:
+        super().__init__(errno.EBUSY, "it has changed since it was read", str(path))
+
+
+def write_user_file(
+    path: Path,
+    content: bytes,
+    *,
+    replaces: bytes | Literal["output", "nothing"] = "output",
+    interrupted: Callable[[], bool] = lambda: False,
+) -> Path:
+    """Write a file atomically and return `path`. Follow symbolic links, and keep the permissions and the owner.
+
+    `replaces` is what may be overwritten: earlier "output", which is any file but a source file; "nothing"; or exactly
+    these bytes. Of several concurrent calls that replace the same bytes, one succeeds.
+
+    Raises OSError, whose `strerror` is the reason, or KeyboardInterrupt if `interrupted()` is true just before the file
+    would be replaced. In both cases the file is unchanged.
+    """
+    is_output = isinstance(replaces, str) and replaces == "output"
+    if is_output and path.exists() and not path.is_file():
+        # A rename would replace the device or pipe itself, such as /dev/stdout.
+        path.write_bytes(content)
+        return path
+    target = Path(os.path.realpath(path))
+    # A conditional write uses a fixed name, so that its temporary file is also its lock.
+    key = os.urandom(8).hex() if is_output else digest(os.fsencode(target.name))[:16]
+    temporary = target.with_name(f".quorate-{key}.part")
+    file = _create_exclusively(temporary)
+    try:
+        with file:
+            require_replaceable(path, replaces)
+            if target.exists():
+                _copy_metadata(target, temporary, must_keep_owner=not is_output)
+            file.write(content)
+            if not is_output:
+                file.flush()
+                os.fsync(file.fileno())
+        # Editors do not take the lock, so compare again as late as possible.
+        require_replaceable(path, replaces)
+        if interrupted():
+            raise KeyboardInterrupt
+        replace_file(temporary, target)
+    except BaseException:
+        with suppress(OSError):
+            temporary.unlink()
+        raise
+    return path
+
+
+def require_replaceable(path: Path, replaces: bytes | Literal["output", "nothing"] = "output") -> None:
+    """Raise OSError if `write_user_file` would refuse to replace the file that is at `path` now."""
+    if isinstance(replaces, bytes):
+        if not path.is_file() or path.read_bytes() != replaces:
+            raise FileChangedError(path)
+    elif replaces == "nothing" and os.path.lexists(path):
+        raise FileExistsError(errno.EEXIST, "it already exists", str(path))
+    try:
+        status = path.stat()
+    except FileNotFoundError:
+        return
+    # The mode is tested too, because `access` grants everything to root.
+    if not (status.st_mode & (stat.S_IWUSR | stat.S_IWGRP | stat.S_IWOTH) and os.access(path, os.W_OK)):
+        raise PermissionError(errno.EACCES, "it is read-only", str(path))
+    if isinstance(replaces, bytes):
+        if status.st_nlink > 1:
+            raise OSError(errno.EMLINK, "it has other hard links, which would keep the old content", str(path))
+    elif path.resolve().suffix.lower() in SOURCE_SUFFIXES:
+        raise FileExistsError(errno.EEXIST, "it is a source file", str(path))
+
+
+def _create_exclusively(temporary: Path) -> BinaryIO:
+    """Create and open a file, waiting for another writer to rename or delete it first."""
+    deadline = time.monotonic() + LOCK_WAIT_SECONDS
+    while True:
+        try:
+            return temporary.open("xb")
+        except FileExistsError:
+            if time.monotonic() >= deadline:
+                reason = f"another process is writing it (if that process was killed, delete {temporary})"
+                raise OSError(errno.EBUSY, reason) from None
+            time.sleep(0.01)
+
+
+def _copy_metadata(original: Path, copy: Path, *, must_keep_owner: bool) -> None:
+    """Copy the owner, permissions and extended attributes of a file."""
+    old, new = original.stat(), copy.stat()
+    if hasattr(os, "chown") and (old.st_uid, old.st_gid) != (new.st_uid, new.st_gid):
+        try:
+            os.chown(copy, old.st_uid, old.st_gid)
+        except OSError:
+            if must_keep_owner:
+                raise PermissionError(errno.EPERM, "its owner or group would change", str(original)) from None
+    # Some file systems, such as FAT, have no permissions to set.
+    with suppress(PermissionError):
+        shutil.copystat(original, copy)
+        os.utime(copy)
