@@ -57,8 +57,8 @@ class MonitoredRun(logging.Handler):
         super().__init__()
         self._adapter, self._monitor, self._lock, self._reports = adapter, monitor, lock or nullcontext(), 0
         self._error: Exception | None = None
-        self.on_action: Callable[[str], None] | None = None
-        """An optional callback that receives the name of each action when the code reports it."""
+        self.on_action: Callable[[Event], None] | None = None
+        """An optional callback that receives each event that names an action, when the code reports it."""
         self._pending: dict[Hashable, LogEvent] = {}
 
     def check(self) -> None:
@@ -122,7 +122,7 @@ class MonitoredRun(logging.Handler):
     def _check_event(self, event: Event, call_id: int | None = None) -> None:
         self._reports += 1
         if self.on_action is not None and event.action is not None:
-            self.on_action(event.action)
+            self.on_action(event)
         self._monitor.observe(event, call_id)
         if self._monitor.failure is not None:
             raise NotAsTheModel

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_walk import read_set, write_set
+from quorate.data.reasons.receipt_caveats import NoContention, OtherCodeUntested, ReceiptCaveat
 from quorate.data.reasons.receipt_findings import (
     ActionsNotExercised,
     MonitoredByOtherModel,
@@ -18,13 +19,17 @@ from quorate.data.reasons.receipt_findings import (
     TestNotPassed,
     UnreportedActions,
 )
+from quorate.host.files import relative_path
+from quorate.language.loading.importer import SITE_DIRECTORIES
 
 
 @dataclass(frozen=True)
 class ConformanceEvidence:
     """The record of one conformance test of the `model` in `file`, or just its name and pytest `outcome` if it monitors
     no model. `runs` counts the schedules, and `distinct_runs` the different ones. `callers` lists the files that
-    triggered each observed action. `unseen` actions were never reported, and `hidden` actions need not be."""
+    triggered each observed action. `unseen` actions were never reported, and `hidden` actions need not be.
+    `scheduled_files` were on the stack at a choice point. `has_contention` is True if the schedule changed the order
+    of the steps, or the task that took one."""
 
     test: str
     outcome: str
@@ -35,10 +40,28 @@ class ConformanceEvidence:
     callers: tuple[tuple[str, tuple[Path, ...]], ...] = ()
     unseen: tuple[str, ...] = ()
     hidden: tuple[str, ...] = ()
+    scheduled_files: tuple[Path, ...] = ()
+    has_contention: bool = False
 
     def implementation_files(self, tests: Sequence[Path]) -> set[Path]:
         """Return the files that triggered actions, excluding the tests and the model."""
         return {file for _, files in self.callers for file in files if file not in tests and file != self.file}
+
+    def project_files(self) -> set[Path]:
+        """Return the files that were on the stack at a step or a choice point, excluding installed packages."""
+        files = {*self.scheduled_files, *(file for _, callers in self.callers for file in callers)}
+        return {file for file in files if not set(SITE_DIRECTORIES) & set(file.parts)}
+
+
+def describe_test_scope(tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]) -> Iterator[ReceiptCaveat]:
+    """Yield the limits of the tests in the files `tests`: the code that they ran, and any lack of contention."""
+    files = {file for record in evidence for file in record.project_files() - {record.file, *tests}}
+    if files:
+        yield OtherCodeUntested(tuple(sorted(map(relative_path, files))))
+    # A test with a single schedule already has a finding.
+    uncontended = tuple(record.test for record in evidence if record.distinct_runs > 1 and not record.has_contention)
+    if uncontended:
+        yield NoContention(uncontended)
 
 
 def audit_tests(

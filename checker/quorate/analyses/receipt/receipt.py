@@ -15,7 +15,7 @@ from quorate.analyses.check.vacuity.vacuity import larger_parameters
 from quorate.analyses.mutation.mutation_testing import CheckSetup
 from quorate.analyses.prove.prove import prove
 from quorate.analyses.receipt.bound_sensitivity import find_hidden_violation
-from quorate.analyses.receipt.code_evidence import ConformanceEvidence, audit_tests
+from quorate.analyses.receipt.code_evidence import ConformanceEvidence, audit_tests, describe_test_scope
 from quorate.analyses.receipt.file_digests import digest_files, model_source_files
 from quorate.analyses.receipt.larger_instances import (
     LargerInstances,
@@ -55,7 +55,6 @@ from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code
 from quorate.host.processes import default_workers
-from quorate.language.loading.importer import SITE_DIRECTORIES
 from quorate.language.model import Model
 from quorate.language.types import BoolType
 
@@ -210,7 +209,8 @@ class _ReceiptBuilder:
         if held:
             self.caveats.append(LargerSizesUnchecked(held))
         self.caveats += [*self.larger.unchecked, *fixed_sizes(model)]
-        self.caveats += [] if self.tests else [NoConformanceTests()]
+        self.caveats += describe_test_scope(self.tests, self.evidence) if self.tests else [NoConformanceTests()]
+        code_files = [file for record in self.evidence for file in record.project_files()]
         return Receipt(
             self.setup.spec,
             model.parameter_values,
@@ -219,15 +219,9 @@ class _ReceiptBuilder:
             self.mutation,
             tuple(self.findings),
             tuple(self.caveats),
-            digest_files([*model_source_files(type(model)), *self.tests, *_project_files(self.tests, self.evidence)]),
+            digest_files([*model_source_files(type(model)), *self.tests, *code_files]),
             self.evidence,
         )
-
-
-def _project_files(tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]) -> Iterator[Path]:
-    """Yield the implementation files that the tests exercised, excluding installed packages."""
-    for record in evidence:
-        yield from (file for file in record.implementation_files(tests) if not set(SITE_DIRECTORIES) & set(file.parts))
 
 
 def _violated(trace: Trace) -> PropertyViolated:

@@ -94,6 +94,20 @@ class NoConformanceTests(Fieldless):
     """A design whose implementation was not tested for conformance."""
 
 
+@dataclass(frozen=True)
+class OtherCodeUntested:
+    """A caveat that the conformance tests were seen to run only these implementation files."""
+
+    files: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class NoContention:
+    """Conformance tests in which no schedule changed the order of the steps, or the task that took one."""
+
+    tests: tuple[str, ...]
+
+
 ReceiptCaveat: TypeAlias = (
     FaultNotModeled
     | NoLivenessProperty
@@ -107,6 +121,8 @@ ReceiptCaveat: TypeAlias = (
     | VacuousAtThisSize
     | NoKillsInSample
     | NoConformanceTests
+    | OtherCodeUntested
+    | NoContention
 )
 
 FAULT_CAVEATS = {
@@ -144,6 +160,10 @@ def describe_caveat(caveat: ReceiptCaveat) -> str:
             return f"whether {join_names(properties)} can fail: not violated by any of {tried} sampled mutants"
         case NoConformanceTests():
             return "conformance of the code to the model"
+        case OtherCodeUntested(files):
+            return f"code outside {join_names(files)}"
+        case NoContention(tests):
+            return f"races: the operations in {join_names(tests)} never contended; no schedule reordered their steps"
         case _:
             assert_never(caveat)
 

@@ -9,6 +9,7 @@ from typing import Any
 from quorate.analyses.receipt.file_digests import DIGEST_METHOD
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.reasons import receipt_caveats, receipt_findings
+from quorate.host.files import relative_path
 from quorate_reports.commands.receipt.compare import FORMAT_VERSION
 from quorate_reports.commands.receipt.rows import ReceiptRow, receipt_rows, topic_of_finding
 from quorate_reports.formats.proof_json import assumptions_to_data
@@ -94,6 +95,7 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
                 "runs": record.runs,
                 "actions": sorted(action for action, _ in record.callers),
                 "never": list(record.unseen),
+                "files": sorted(map(relative_path, record.project_files())),
             }
             for record in receipt.evidence
         ],

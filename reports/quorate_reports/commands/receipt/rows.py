@@ -21,6 +21,7 @@ from quorate.data.reasons.receipt_findings import (
 )
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
+from quorate.host.files import relative_path
 from quorate_reports.commands.prove.text import format_scope, generalized_properties, is_fully_parameterized
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, pluralize
@@ -111,7 +112,9 @@ def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
     coverage = f"{len(seen)} of {len(seen) + len(unobserved)} actions were exercised"
     if not unobserved:
         coverage = f"all {len(seen)} actions were exercised" if len(seen) > 1 else "the only action was exercised"
-    summary = f"{pluralize(sum(test.runs for test in monitored), 'schedule')}; {coverage}"
+    files = sorted({relative_path(file) for test in monitored for file in test.project_files()})
+    ran = f" ran {join_names(files)}" if files else ""
+    summary = f"{pluralize(sum(test.runs for test in monitored), 'schedule')}{ran}; {coverage}"
     return f"{summary}; hidden, so allowed at any time: {join_names(sorted(hidden))}" if hidden else summary
 
 

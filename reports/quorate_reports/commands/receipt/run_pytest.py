@@ -50,4 +50,6 @@ def _parse_test_result(test: str, outcome: str, noted: dict[str, Any] | None) ->
         callers=tuple((action, tuple(map(Path, files))) for action, files in noted["callers"].items()),
         unseen=tuple(noted["never"]),
         hidden=tuple(noted["hidden"]),
+        scheduled_files=tuple(map(Path, noted["files"])),
+        has_contention=noted["contention"],
     )

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.receipt.code_evidence import audit_tests
+from quorate.analyses.receipt.code_evidence import audit_tests, describe_test_scope
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
+from quorate.data.reasons.receipt_caveats import NoContention, OtherCodeUntested
 from quorate.data.reasons.receipt_findings import STORED_KINDS
 from quorate.language.loading.finder import find_model
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
@@ -45,6 +46,7 @@ async def pay(orders, world, order):
 """
 TESTS = """
 import asyncio
+import threading
 
 import pytest
 from orders import Orders
@@ -169,9 +171,55 @@ async def test_fails():
     await World().send("8f3a")
 
 
+@schedules(Shop, runs=20)
+async def test_concurrent_tasks():
+    await twice(World())
+
+
+@schedules(Shop, runs=20)
+async def test_sequential_calls():
+    orders = Database()
+    for order in "aab":
+        await pay(orders, World(), order)
+
+
+@schedules(Shop, runs=20)
+async def test_sequential_tasks():
+    orders = Database()
+    for order in "aab":
+        await asyncio.create_task(pay(orders, World(), order))
+
+
+def pay_in_thread(orders):
+    thread = threading.Thread(target=lambda: asyncio.run(pay(orders, World(), "a")))
+    thread.start()
+    return thread
+
+
+@schedules(Shop, runs=20)
+def test_concurrent_threads():
+    orders = Database()
+    for thread in [pay_in_thread(orders), pay_in_thread(orders)]:
+        thread.join()
+
+
+@schedules(Shop, runs=20)
+def test_sequential_threads():
+    orders = Database()
+    pay_in_thread(orders).join()
+    pay_in_thread(orders).join()
+
+
 def test_has_no_judge():
     asyncio.run(asyncio.wait_for(pay(Database(), Quiet(), "8f3a"), 10))
 """
+CONTENDS = {
+    "test_concurrent_tasks": True,
+    "test_concurrent_threads": True,
+    "test_sequential_calls": False,
+    "test_sequential_tasks": False,
+    "test_sequential_threads": False,
+}
 CHEATS = {
     "test_takes_steps_itself": "TakesStepsItself",
     "test_nothing_is_late": "NothingIsLate",
@@ -216,7 +264,16 @@ def doubts(build, shop, one):
 
 @pytest.mark.slow
 def test_every_test_has_result(tested):
-    assert tested.keys() == {"test_honest", *CHEATS}
+    assert tested.keys() == {"test_honest", *CHEATS, *CONTENDS}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("test", "contends"), CONTENDS.items())
+def test_caveats_name_code_and_lack_of_contention(shop, tested, monkeypatch, test, contends):
+    monkeypatch.chdir(shop)
+    caveats = list(describe_test_scope([(shop / "test_shop.py").resolve()], [tested[test]]))
+    assert tested[test].outcome == "passed"
+    assert caveats == [OtherCodeUntested(("shop.py",)), *([] if contends else [NoContention((tested[test].test,))])]
 
 
 @pytest.mark.slow
@@ -242,6 +299,8 @@ def test_receipt_covers_code_and_is_invalidated_by_edit(quorate, shop, monkeypat
     assert outcome.code == Exit.HOLDS
     assert data["files"].keys() == {"orders.py", "shop.py", "test_honest.py"}
     assert data["code"][0]["actions"] == ["charge", "send"]
+    assert data["code"][0]["files"] == ["shop.py", "test_honest.py"]
+    assert "ran shop.py and test_honest.py" in data["rows"][-1]["says"]
     (shop / "shop.py").write_text(SHOP.replace("if await orders.claim(order)", "if True"))
     assert quorate("receipt", "--verify").code == Exit.VACUOUS
 

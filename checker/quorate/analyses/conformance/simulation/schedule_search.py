@@ -141,7 +141,7 @@ class ScheduleSearch:
             max_delay=self.max_delay,
             choice_points=self.choice_points,
             preemption_points=self.preemption_points,
-            on_choice=detector,
+            on_choice=self.statistics.record_choice if detector is None and self.statistics is not None else detector,
         )
         monitor = RuntimeMonitor(self.dfa)
         with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
@@ -160,7 +160,7 @@ class ScheduleSearch:
             finally:
                 self.after_run()
         if self.statistics is not None:
-            self.statistics.runs[tuple(choices.values)] += 1
+            self.statistics.end_run(choices.values)
         return SimulatedRunResult(failure, choices, monitor, callbacks)
 
     # -- failure analysis
