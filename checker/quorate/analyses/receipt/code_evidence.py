@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
+from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.ir_walk import read_set, write_set
+from quorate.compiler.ir_walk import read_set, walk_ir, write_set
 from quorate.data.reasons.receipt_caveats import NoContention, OtherCodeUntested, ReceiptCaveat
 from quorate.data.reasons.receipt_findings import (
     ActionsNotExercised,
@@ -28,8 +29,8 @@ class ConformanceEvidence:
     """The record of one conformance test of the `model` in `file`, or just its name and pytest `outcome` if it monitors
     no model. `runs` counts the schedules, and `distinct_runs` the different ones. `callers` lists the files that
     triggered each observed action. `unseen` actions were never reported, and `hidden` actions need not be.
-    `scheduled_files` were on the stack at a choice point. `has_contention` is True if the schedule changed the order
-    of the steps, or the task that took one."""
+    `scheduled_files` were on the stack at a choice point. `is_reordered` is True if the schedule changed the order
+    of the steps, or the task that took one. No two tasks share a value of an action's `private_arguments`."""
 
     test: str
     outcome: str
@@ -41,7 +42,8 @@ class ConformanceEvidence:
     unseen: tuple[str, ...] = ()
     hidden: tuple[str, ...] = ()
     scheduled_files: tuple[Path, ...] = ()
-    has_contention: bool = False
+    is_reordered: bool = False
+    private_arguments: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     def implementation_files(self, tests: Sequence[Path]) -> set[Path]:
         """Return the files that triggered actions, excluding the tests and the model."""
@@ -53,15 +55,51 @@ class ConformanceEvidence:
         return {file for file in files if not set(SITE_DIRECTORIES) & set(file.parts)}
 
 
-def describe_test_scope(tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]) -> Iterator[ReceiptCaveat]:
+def describe_test_scope(
+    build: ModelBuild, tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]
+) -> Iterator[ReceiptCaveat]:
     """Yield the limits of the tests in the files `tests`: the code that they ran, and any lack of contention."""
     files = {file for record in evidence for file in record.project_files() - {record.file, *tests}}
     if files:
         yield OtherCodeUntested(tuple(sorted(map(relative_path, files))))
     # A test with a single schedule already has a finding.
-    uncontended = tuple(record.test for record in evidence if record.distinct_runs > 1 and not record.has_contention)
+    uncontended = tuple(
+        record.test for record in evidence if record.distinct_runs > 1 and not _has_contention(build, record)
+    )
     if uncontended:
         yield NoContention(uncontended)
+
+
+def _has_contention(build: ModelBuild, record: ConformanceEvidence) -> bool:
+    """Return whether schedules reordered steps that may access the same state of the model."""
+    if not record.is_reordered:
+        return False
+    actions, taken = build.system().actions, {*record.hidden, *(action for action, _ in record.callers)}
+    mutable = write_set(tuple(action.body for action in actions))
+    return not taken <= {action.name for action in actions} or not all(
+        _accesses_only_entries(action, record.private_arguments.get(action.name, ()), mutable)
+        for action in actions
+        if action.name in taken
+    )
+
+
+def _accesses_only_entries(action: ir.ActionIR, arguments: Sequence[str], variables: set[int]) -> bool:
+    """Return whether an action accesses `variables` only by indexing them with one of `arguments`."""
+    slots = {choice.slot for choice in action.choices if choice.name in arguments}
+
+    def is_argument(key: object) -> bool:
+        return isinstance(key, ir.Local) and key.slot in slots
+
+    other_accesses = 0
+    for node in walk_ir((action.choices, action.body)):
+        match node:
+            case ir.Index(container=ir.Variable(index=index), index=key) if index in variables and is_argument(key):
+                other_accesses -= 1  # The walk counts the variable next.
+            case ir.Variable(index=index) if index in variables:
+                other_accesses += 1
+            case ir.Target(path=path) if not (path and is_argument(path[0][0])):
+                other_accesses += 1
+    return action.receives is None and not other_accesses
 
 
 def audit_tests(

@@ -209,7 +209,7 @@ class _ReceiptBuilder:
         if held:
             self.caveats.append(LargerSizesUnchecked(held))
         self.caveats += [*self.larger.unchecked, *fixed_sizes(model)]
-        self.caveats += describe_test_scope(self.tests, self.evidence) if self.tests else [NoConformanceTests()]
+        self.caveats += describe_test_scope(build, self.tests, self.evidence) if self.tests else [NoConformanceTests()]
         code_files = [file for record in self.evidence for file in record.project_files()]
         return Receipt(
             self.setup.spec,

@@ -103,7 +103,7 @@ class OtherCodeUntested:
 
 @dataclass(frozen=True)
 class NoContention:
-    """Conformance tests in which no schedule changed the order of the steps, or the task that took one."""
+    """Conformance tests in which no schedule reordered steps that access the same state of the model."""
 
     tests: tuple[str, ...]
 
@@ -163,7 +163,7 @@ def describe_caveat(caveat: ReceiptCaveat) -> str:
         case OtherCodeUntested(files):
             return f"code outside {join_names(files)}"
         case NoContention(tests):
-            return f"races: the operations in {join_names(tests)} never contended; no schedule reordered their steps"
+            return f"races: the operations in {join_names(tests)} never contended for the same state"
         case _:
             assert_never(caveat)
 

@@ -32,7 +32,7 @@ CLAIM_LABELS = {
 }
 CHANGED_SINCE_FORMAT_1 = {
     *("clean", "doubts", "exit_code", "teeth", "not_said", "files", "code.files", "design.proof_assumptions"),
-    *("rows", "rows.design", "rows.teeth", "rows.code"),
+    *("design.proved_for_any", "rows", "rows.design", "rows.teeth", "rows.code"),
 }
 """The claims that format 1 computed or worded differently."""
 MAX_VALUE_LENGTH = 200
@@ -71,6 +71,9 @@ def _is_possible_in_format_1(key: str, saved: Mapping[str, Any], current: Mappin
     if key == "files":
         covered, needed = (set(dict(_claims(receipt))[key]) for receipt in (saved, current))
         return bool(current["code"] and covered) and covered <= needed
+    if key == "design.proved_for_any":
+        # A finding skips the proof, so the scope changes with the findings.
+        return bool(current["doubts"]) or saved["design"].get("proved_for_any") == []
     if key == "rows":
         return len({str(row.get("topic")) for row in saved["rows"]}) == len(saved["rows"])
     return key != "rows.code" or bool(current["code"])

@@ -51,5 +51,6 @@ def _parse_test_result(test: str, outcome: str, noted: dict[str, Any] | None) ->
         unseen=tuple(noted["never"]),
         hidden=tuple(noted["hidden"]),
         scheduled_files=tuple(map(Path, noted["files"])),
-        has_contention=noted["contention"],
+        is_reordered=noted["reordered"],
+        private_arguments=noted["private"],
     )

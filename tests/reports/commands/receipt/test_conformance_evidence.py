@@ -190,6 +190,12 @@ async def test_sequential_tasks():
         await asyncio.create_task(pay(orders, World(), order))
 
 
+@schedules(Shop, runs=20)
+async def test_different_orders():
+    orders = Database()
+    await asyncio.gather(pay(orders, World(), "a"), pay(orders, World(), "b"))
+
+
 def pay_in_thread(orders):
     thread = threading.Thread(target=lambda: asyncio.run(pay(orders, World(), "a")))
     thread.start()
@@ -216,6 +222,7 @@ def test_has_no_judge():
 CONTENDS = {
     "test_concurrent_tasks": True,
     "test_concurrent_threads": True,
+    "test_different_orders": False,
     "test_sequential_calls": False,
     "test_sequential_tasks": False,
     "test_sequential_threads": False,
@@ -269,11 +276,20 @@ def test_every_test_has_result(tested):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("test", "contends"), CONTENDS.items())
-def test_caveats_name_code_and_lack_of_contention(shop, tested, monkeypatch, test, contends):
+def test_caveats_name_code_and_lack_of_contention(build, shop, tested, monkeypatch, test, contends):
     monkeypatch.chdir(shop)
-    caveats = list(describe_test_scope([(shop / "test_shop.py").resolve()], [tested[test]]))
+    caveats = list(describe_test_scope(build, [(shop / "test_shop.py").resolve()], [tested[test]]))
     assert tested[test].outcome == "passed"
     assert caveats == [OtherCodeUntested(("shop.py",)), *([] if contends else [NoContention((tested[test].test,))])]
+
+
+@pytest.mark.slow
+def test_different_arguments_contend_if_action_reads_other_entries(shop, tested):
+    shared = ORDERS.replace("require(self.charges[o] == 0)", "require(sum(self.charges[p] for p in self.Order) < 2)")
+    (shop / "budget.py").write_text(shared)
+    with ModelBuild(find_model(str(shop / "budget.py"))) as build:
+        caveats = list(describe_test_scope(build, [], [tested["test_different_orders"]]))
+    assert [type(caveat) for caveat in caveats] == [OtherCodeUntested]
 
 
 @pytest.mark.slow

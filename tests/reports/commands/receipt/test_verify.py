@@ -59,6 +59,7 @@ def test_every_edit_is_wrong():
         {"teeth": {"noticed": 4, "tried": 4, "missed": None}},
         {"rows": [*OLD["rows"], {"topic": "code", "good": True, "says": "1,000 schedules"}]},
         {"not_said": []},
+        {"design": OLD["design"] | {"proved_for_any": ["Client", "Server"]}},
         {"code": [TEST]},
         {"files": {}},
     ],
@@ -69,7 +70,8 @@ def test_removing_format_number_does_not_hide_edit(removed, edit):
 
 
 def test_old_receipt_without_new_finding_is_outdated_and_fails():
-    result = compare_receipts(OLD, NEW | {"clean": False, "doubts": [FINDING], "exit_code": 10, "teeth": None})
+    skipped = {"teeth": None, "design": OLD["design"] | {"proved_for_any": []}}
+    result = compare_receipts(OLD, NEW | skipped | {"clean": False, "doubts": [FINDING], "exit_code": 10})
     assert not result.wrong
     assert not result.passes
     assert any(FINDING["says"] in claim for claim in result.outdated)

@@ -1,4 +1,4 @@
-"""Statistics of a simulation test for `quorate receipt`: run counts, contention, and the files that ran."""
+"""Statistics of a simulation test for `quorate receipt`: run counts, reordered steps, and the files that ran."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from types import FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.event import Event, observation_key
 from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.analyses.conformance.tracebacks import HARNESS_DIR
 
@@ -37,7 +37,10 @@ class RunStatistics:
         self.callers: dict[str, set[str]] = {}
         self.files: set[str] = set()
         self.runs = Counter[tuple[int, ...]]()
-        self.has_contention = False
+        self.is_reordered = False
+        self._tasks_by_value: dict[object, set[int]] = {}
+        self._values: dict[str, dict[str, set[object]]] = {}
+        """The values of the arguments that every step of an action has reported, by action and argument."""
         self._first_steps: list[_TaskStep] | None = None
         self._begin_run()
 
@@ -51,7 +54,16 @@ class RunStatistics:
         """Record the current task and the files on its call stack as the source of a step."""
         assert event.action is not None
         self.callers.setdefault(event.action, set()).update(_caller_files(sys._getframe(1)))
-        self._steps.append(_TaskStep(self._current_task(), event.action, event.key))
+        task, values = self._current_task(), {name: observation_key(item) for name, item in event.arguments.items()}
+        self._steps.append(_TaskStep(task, event.action, event.key))
+        for value in values.values():
+            self._tasks_by_value.setdefault(value, set()).add(task)
+        arguments = self._values.setdefault(event.action, {name: set() for name in values})
+        for name in list(arguments):
+            if name in values:
+                arguments[name].add(values[name])
+            else:
+                del arguments[name]
 
     def record_choice(self) -> None:
         """Record the current task and the files on its call stack at a point where schedules can differ."""
@@ -62,7 +74,7 @@ class RunStatistics:
         self.runs[tuple(choices)] += 1
         if self._first_steps is None:
             self._first_steps = self._steps
-        self.has_contention = self.has_contention or _shows_contention(self._first_steps, self._steps)
+        self.is_reordered = self.is_reordered or _is_reordering(self._first_steps, self._steps)
         self._begin_run()
 
     def _current_task(self) -> int:
@@ -73,6 +85,16 @@ class RunStatistics:
             self._tasks[task] = next(self._task_numbers)
         return self._tasks[task]
 
+    def _private_arguments(self) -> dict[str, list[str]]:
+        """Return the arguments of each action whose values no two tasks share, or {} if one task takes all steps."""
+        if len(set[int]().union(*self._tasks_by_value.values())) < 2:
+            return {}
+        shared = {value for value, tasks in self._tasks_by_value.items() if len(tasks) > 1}
+        return {
+            action: [name for name, values in arguments.items() if shared.isdisjoint(values)]
+            for action, arguments in self._values.items()
+        }
+
     def to_data(self, dfa: MonitorAutomaton) -> Mapping[str, Any]:
         model = type(dfa.model)
         return {
@@ -82,13 +104,14 @@ class RunStatistics:
             "different": len(self.runs),
             "callers": {action: _resolve(files) for action, files in self.callers.items()},
             "files": _resolve(self.files),
-            "contention": self.has_contention,
+            "reordered": self.is_reordered,
+            "private": self._private_arguments(),
             "never": dfa.unused_actions,
             "hidden": [event.action for event in dfa.hidden],
         }
 
 
-def _shows_contention(first: Sequence[_TaskStep], second: Sequence[_TaskStep]) -> bool:
+def _is_reordering(first: Sequence[_TaskStep], second: Sequence[_TaskStep]) -> bool:
     """Return whether two runs diverge because another task takes the next step, or have the same steps in different
     orders. A fault that only changes the outcome of sequential operations does neither."""
     for a, b in zip(first, second, strict=False):
