@@ -49,9 +49,13 @@ def test_workflow_from_new_model_to_receipt_over_stdio(tmp_path):
         receipt = await ask(client, "receipt", model="jobs.py")
         assert receipt["verdict"] == "good"
         assert receipt["says"][0].startswith("✓ design")
+        (tmp_path / "test_jobs.py").write_text("def test_nothing(): pass")
+        receipt = await ask(client, "receipt", model="jobs.py", tests=["test_jobs.py"])
+        assert receipt["verdict"] == "doubtful"
 
+    (tmp_path / "random.py").write_text("")
     words = ["-m", "quorate", "mcp", str(tmp_path)]
-    with_client(StdioServerParameters(command=sys.executable, args=words), use)
+    with_client(StdioServerParameters(command=sys.executable, args=words, cwd=tmp_path), use)
     assert (tmp_path / "quorate-out/jobs/receipt.json").is_file()
 
 

@@ -14,6 +14,9 @@ from typing import Any
 from quorate.analyses.receipt.code_evidence import ConformanceEvidence
 from quorate.data.errors import NothingCheckedError, UsageError
 
+START_PYTEST = "import os, sys, pytest; sys.path.insert(0, os.getcwd()); sys.exit(pytest.console_main())"
+"""Like `python -m pytest`, but pytest is imported before a project's `random.py` can shadow the standard library."""
+
 
 def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
     """Run pytest on `files`. Raise UsageError if it cannot run them, and NothingCheckedError if they have no tests."""
@@ -22,7 +25,8 @@ def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
             raise UsageError(f"--code {file}: no such file", hint="pass a pytest file")
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         report = Path(folder) / "noted.json"
-        command = [sys.executable, "-m", "pytest", "-q", "--tb=short", "--quorate-receipt", str(report), "-W", "ignore"]
+        command = [sys.executable, "-P", "-c", START_PYTEST]
+        command += ["-q", "--tb=short", "--quorate-receipt", str(report), "-W", "ignore"]
         command += map(str, files)
         environment = os.environ | {"PYTHONIOENCODING": "utf-8"}
         process = subprocess.run(
