@@ -167,7 +167,7 @@ class McpTools:
     async def mutate(self, model: str, at_most: int = 20) -> ToolAnswer:
         """Run mutation testing: inject small bugs into the model and report whether its properties detect them."""
         return await self._run(
-            ["mutate", self.project.resolve_model(model), f"--at-most={at_most}", self._max_time()],
+            ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
             good="review any surviving mutants; add a property that kills each harmful one",
             doubtful="add a property that an incorrect step would violate",
         )

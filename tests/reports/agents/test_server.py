@@ -9,7 +9,7 @@ pytest.importorskip("mcp", reason="the extra mcp is not installed")
 
 from mcp import Client, StdioServerParameters
 
-from quorate_reports.agents.limited_process import ToolLimits
+from quorate_reports.agents.limited_process import CommandOutcome, ToolLimits
 from quorate_reports.agents.server import server
 from quorate_reports.agents.tool_results import MAX_LINES
 
@@ -151,6 +151,25 @@ def test_check_takes_json_parameters_and_reports_progress_beside_a_random_module
     assert not result.is_error
     assert progress
     assert progress == sorted(set(progress))
+
+
+def test_every_tool_passes_only_options_that_its_command_accepts(project, quorate, monkeypatch):
+    async def run_in_process(arguments, folder, limits):
+        run = quorate(*arguments)
+        return CommandOutcome(run.code, run.out + run.err)
+
+    monkeypatch.chdir(project)
+    monkeypatch.setattr("quorate_reports.agents.server.run_limited", run_in_process)
+    (project / "run.log").touch()
+    calls = {tool: {"model": "missing.py"} for tool in ("check", "explain", "mend", "prove", "mutate", "receipt")}
+    calls["diff"] = {"old": "missing.py", "new": "missing.py"}
+    calls["check_log"] = {"adapter": "missing.py", "log": "run.log"}
+
+    async def use(client):
+        for tool, arguments in calls.items():
+            assert "missing.py" in (await ask(client, tool, **arguments))["says"][0], tool
+
+    with_client(server(project, ToolLimits()), use)
 
 
 def test_language_help_differs_by_topic(project):
