@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import tempfile
 import time
+from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
@@ -113,7 +114,7 @@ def run_mutation_tests(
 
     `max_mutants` samples evenly across the source. A check stops at the first violation, but then continues for the
     `tracked` properties that no mutant has violated yet. A mutant may take ten times as long as the original model, and
-    at least `min_seconds`. `on_result` is called as each mutant finishes.
+    at least `min_seconds`. `on_result` receives the results in the order of the mutants, for any number of workers.
 
     Raises UsageError if the original model does not hold, NothingCheckedError if it has no mutants, KeyboardInterrupt
     once `interrupted`, and any error from loading or checking the model.
@@ -128,10 +129,11 @@ def run_mutation_tests(
         sample = mutants if max_mutants is None else mutants[:: max(1, -(-len(mutants) // max_mutants))]
         if not sample:
             raise NothingCheckedError(f"{setup.spec} has no action that can be mutated")
-        outcomes = {}
+        outcomes, unreported = {}, deque(sample)
         for outcome in _MutantRunner(setup, baseline, interrupted, set(tracked)).run(sample, workers):
-            on_result(outcome)
             outcomes[outcome.mutant] = outcome
+            while unreported and unreported[0] in outcomes:
+                on_result(outcomes[unreported.popleft()])
     return MutationScore(setup.spec, result.parameters, tuple(outcomes[m] for m in sample), len(mutants) - len(sample))
 
 

@@ -58,7 +58,9 @@ def run_mutation_stage(
     deadline, results = time.perf_counter() + seconds, dict[Mutant, MutantResult]()
 
     def record(result: MutantResult) -> None:
-        results[result.mutant] = result
+        # Results that arrive after the search has succeeded depend on timing, so `--verify` could not reproduce them.
+        if not is_searching or len(unviolated()) == len(props):
+            results[result.mutant] = result
 
     def unviolated() -> list[str]:
         violated = {name for result in results.values() for name in result.violated}
@@ -81,11 +83,12 @@ def run_mutation_stage(
             return False
         return not score.skipped
 
+    is_searching = False
     exhausted = run_sample(FIRST_SAMPLE_SIZE, interrupted)
     if not exhausted and len(unviolated()) == len(props):
+        is_searching = True
         exhausted = run_sample(None, should_stop)
     counted = [result for result in results.values() if result.status not in ("equivalent", "invalid")]
-    # Report the first survivor in source order, because completion order is nondeterministic.
     survivors = (result for result in counted if result.status == "survived")
     missed = min(survivors, key=lambda result: result.mutant.source_order, default=None)
     summary = MutationSummary(sum(result.status == "killed" for result in counted), len(counted), missed)

@@ -14,9 +14,10 @@ from types import FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from quorate.analyses.conformance.event import Event, observation_key
+from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.analyses.conformance.tracebacks import HARNESS_DIR
+from quorate.execution.partial_state_match import observation_key
 
 SIMULATION_DIR = str(Path(__file__).parent)
 STDLIB_DIR = str(Path(inspect.__file__).parent)
