@@ -11,6 +11,7 @@ import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from types import FunctionType
 
 from quorate.analyses.repair.edits import find_methods, mentions_name
 from quorate.analyses.repair.operators import (
@@ -31,6 +32,7 @@ from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 from quorate.language.source.locations import find_declaration
+from quorate.language.source.parse_cache import referenced_names
 
 MUTATING_METHODS = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
 """The methods that modify a collection, a network or a database row."""
@@ -96,14 +98,23 @@ def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     declared = model.lookup(name)
     if isinstance(declared, Property):
         return False
-    calls_super = hasattr(declared, "__code__") and "super" in declared.__code__.co_names
-    return vars(owner)[name] is declared or isinstance(declared, ActionDeclaration | Transaction) or calls_super
+    if isinstance(declared, ActionDeclaration):
+        return True
+    members = [vars(base)[name] for base in model.__mro__[: model.__mro__.index(owner) + 1] if name in vars(base)]
+    *overrides, own = (member.body if isinstance(member, Transaction) else member for member in members)
+    return all(override is own or _calls_overridden(override, name) for override in overrides)
+
+
+def _calls_overridden(function: object, name: str) -> bool:
+    """Return True if a method may call the definition that it overrides, through `super()` or a base class."""
+    return isinstance(function, FunctionType) and name in referenced_names(function.__code__)
 
 
 class _MethodMutator:
     def __init__(self, module: str, path: Path, function: ast.FunctionDef) -> None:
         self.text, self.module, self.path, self.function = FileText(path), module, path, function
-        self.arguments = {argument.arg for argument in function.args.args[1:]}
+        parameters = [argument.arg for argument in (*function.args.posonlyargs, *function.args.args)]
+        self.self_name, self.arguments = next(iter(parameters), ""), set(parameters[1:])
         self.mutants: list[Mutant] = []
 
     def generate(self) -> list[Mutant]:
@@ -145,7 +156,7 @@ class _MethodMutator:
     def _writes_state(self, node: ast.Assign | ast.AugAssign) -> bool:
         """Return True if the statement assigns to the state. Skipping an assignment to a local would only unbind it."""
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-        return all(mentions_name(target, "self") for target in targets)
+        return all(mentions_name(target, self.self_name) for target in targets)
 
     def _negate_condition(self, condition: ast.expr, operator: str) -> None:
         if isinstance(condition, ast.UnaryOp) and isinstance(condition.op, ast.Not):

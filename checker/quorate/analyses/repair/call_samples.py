@@ -11,9 +11,11 @@ from typing import Any, TypeAlias
 from quorate.analyses.repair.edits import EditableMethod
 from quorate.analyses.repair.terms_in_scope import ObservedIntType, infer_type
 from quorate.language.actions import Action
+from quorate.language.database.build import DeclaredDatabase
+from quorate.language.database.frontend.helper_inlining import runs_statements
 from quorate.language.model import Model, derive_model
 from quorate.language.state import State
-from quorate.language.types import IntType, Type
+from quorate.language.types import IntType, MessageType, Type, UnionType
 
 MAX_STEPS_PER_ACTION = 6
 """The number of argument choices sampled per action and state. A model may have thousands."""
@@ -47,7 +49,8 @@ class CallSampler:
         self._good_count = 0
         self._good_step: int | None = None
         # Helpers are wrapped to record their own calls; `_run_step` records the actions.
-        helpers = {name: self._wrap(method.source.code) for name, method in methods.items() if name not in self.actions}
+        unwrapped = {*self.actions, *_split_into_steps(type(model), methods)}
+        helpers = {name: self._wrap(method.source.code) for name, method in methods.items() if name not in unwrapped}
         self.instrumented = derive_model(type(model), helpers)(**model.parameters_in_use)
 
     def _wrap(self, function: FunctionType) -> FunctionType:
@@ -113,9 +116,21 @@ class CallSampler:
                 if isinstance(kind, IntType):
                     previous = previous if isinstance(previous, IntType) else kind
                     types[key] = ObservedIntType(min(previous.lo, kind.lo), max(previous.hi, kind.hi))
+                elif isinstance(kind, MessageType) and isinstance(previous, MessageType | UnionType):
+                    variants = previous.options if isinstance(previous, UnionType) else (previous,)
+                    types[key] = previous if kind in variants else UnionType((*variants, kind))
                 elif kind is not None and previous is None:
                     types[key] = kind
         return types
+
+
+def _split_into_steps(model: type[Model], methods: Mapping[str, EditableMethod]) -> set[str]:
+    """Return the methods that override a transaction or run SQL statements. They become steps and are never called."""
+    if not model._has_database:
+        return set()
+    database = DeclaredDatabase(model)
+    helpers = {name for name, method in methods.items() if runs_statements(model, method.source.code, database.tables)}
+    return {*database.transactions, *helpers}
 
 
 def _sample_choices(choices: Iterator[tuple[dict[str, Any], State]]) -> Iterator[tuple[dict[str, Any], State]]:

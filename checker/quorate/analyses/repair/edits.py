@@ -26,7 +26,7 @@ PATH_SUFFIX = ", mended>"
 """The suffix of the synthetic file names under which edited methods are compiled."""
 DISABLE_ACTION = "require(False)"
 """The statement that disables an action."""
-EditKind: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared"]
+EditKind: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared", "body"]
 
 
 @dataclass(frozen=True)
@@ -34,18 +34,20 @@ class Edit:
     """One change to a method or a declaration. `node_index` addresses a statement or expression in `ast.walk` order.
     Depending on `kind`, the source `code` is inserted "before" or "after" the node, used "instead" of it, or made its
     condition ("only if"); "without" deletes the node. For "fair" and "declared", `code` holds keyword arguments for the
-    method's decorator (`fair="weak"`) or the variable's declaration (`durable=True`)."""
+    method's decorator (`fair="weak"`) or the variable's declaration (`durable=True`). For "body", `code` is the
+    indented text that replaces all lines of the method's body, and `summary` describes the change."""
 
     method: str
     node_index: int
     kind: EditKind
     code: str
+    summary: str = ""
 
 
 SwitchedEdits: TypeAlias = Sequence[tuple[int | None, Edit]]
 """The edits of one method, each with the switch value that activates it, or None if it is always active."""
-STANDALONE_KINDS = ("fair", "declared")
-"""The edit kinds that apply outside a method body. They cannot be switched, so each is compiled separately."""
+STANDALONE_KINDS = ("fair", "declared", "body")
+"""The edit kinds that cannot be switched, so that each is compiled separately."""
 
 
 @dataclass(frozen=True)
@@ -194,6 +196,9 @@ def apply_edits(method: EditableMethod, edits: Sequence[Edit]) -> ast.FunctionDe
 def _rewrite_copy(method: EditableMethod, edits: SwitchedEdits) -> ast.FunctionDef:
     tree = copy.deepcopy(method.source.tree)
     rewritten: ast.FunctionDef = _EditApplier(tree, edits, method.self_name).visit(tree)
+    for _, edit in edits:
+        if edit.kind == "body":
+            rewritten.body = ast.parse(f"def _():\n{edit.code}").body[0].body  # type: ignore[attr-defined]
     return rewritten
 
 

@@ -262,4 +262,8 @@ def conjoin(condition: ast.expr, guard: str) -> str:
         return negate(parse_expr(guard))
     if isinstance(condition, ast.Constant) and condition.value is True:
         return guard
+    conjuncts = condition.values if isinstance(condition, ast.BoolOp) and isinstance(condition.op, ast.And) else ()
+    for known in (condition, *conjuncts):
+        # `a and (not a or b)` is `a and b`.
+        guard = guard.removeprefix(f"not {ast.unparse(known)} or ")
     return f"{format_operand(condition, ast.And)} and {format_operand(parse_expr(guard), ast.And)}"

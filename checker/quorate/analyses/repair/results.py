@@ -14,12 +14,14 @@ if TYPE_CHECKING:
     from quorate.analyses.repair.edits import Edit
 
 Tradeoff: TypeAlias = Literal[
-    "", "happens", "waits", "misses", "fails", "keeps order", "is sent again", "is kept", "is stored"
+    "", "happens", "waits", "misses", "fails", "keeps order", "is sent again", "is kept", "is stored",
+    "lasts longer", "locks less",
 ]  # fmt: skip
 """The requirement that a repair places on the real system: fairness ("happens"); a competing transaction blocks on a
 lock ("waits"), updates no row ("misses") or must retry ("fails"); FIFO delivery ("keeps order"); retransmission ("is
 sent again"); messages are retained until answered and may arrive twice ("is kept"); a durable write before the step
-ends ("is stored")."""
+ends ("is stored"); a transaction holds its locks for more statements ("lasts longer") or excludes fewer concurrent
+changes ("locks less")."""
 
 
 @dataclass(frozen=True)

@@ -48,13 +48,13 @@ def locate_edits(
     method has its original line. Raise UnpatchableError if an edit cannot be patched."""
     locations = []
     changes = [(edit.method, patch_files([edit], sources, with_imports=False)[0]) for edit in edits]
-    for method, change in changes:
+    for located, (method, change) in zip(edits, changes, strict=True):
         file = FileText(change.path)
         data = file.text.encode()
         first = min(change.edits, key=lambda edit: edit.start)
         leading = first.replacement[: len(first.replacement) - len(first.replacement.lstrip())]
         line = data[: first.start].count(b"\n") + leading.count("\n") + 1
-        summary = _summarize_patch(file.text, change.after(), line)
+        summary = located.summary or _summarize_patch(file.text, change.after(), line)
         if summary == f"without {method}":
             line += data[first.start : data.find(b"def ", first.start)].count(b"\n")
         else:
@@ -144,6 +144,15 @@ class _MethodPatcher:
             first -= 1
         return TextEdit(self.file.offset(first, 0), self.file.line_end(tree.end_lineno or tree.lineno), "")
 
+    def _replace_body(self, new: list[str]) -> TextEdit:
+        """Return an edit that gives the method's body new lines, starting at the first line that differs."""
+        body = self.method.source.tree.body
+        first, last = body[0].lineno, body[-1].end_lineno or 0
+        while first < last and new[1:] and self.file.line(first).rstrip("\r\n") == new[0]:
+            first, new = first + 1, new[1:]
+        end = self.file.offset(last, len(self.file.line(last).rstrip("\r\n").encode()))
+        return TextEdit(self.file.offset(first, 0), end, self.file.newline.join(new))
+
     def _render_preserving(self, edit: Edit, old: ast.AST) -> str:
         return unparse_reusing(edit.code, old, self.file) if isinstance(old, ast.expr) else self._render_tidy(edit, old)
 
@@ -159,6 +168,9 @@ class _MethodPatcher:
             if len(decorators) != 1:
                 raise UnpatchableError
             yield set_keywords(self.file, decorators[0], edit.code)
+            return
+        if edit.kind == "body":
+            yield self._replace_body(edit.code.split("\n"))
             return
         node = self.method.nodes[edit.node_index]
         assert isinstance(node, ast.stmt | ast.expr)

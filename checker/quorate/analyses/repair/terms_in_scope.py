@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 import itertools
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeAlias
@@ -26,6 +27,7 @@ from quorate.language.types import (
     SeqType,
     SetType,
     Type,
+    UnionType,
 )
 
 SizedExpressions: TypeAlias = Iterator[tuple[str, float]]
@@ -94,7 +96,7 @@ class TermEnumerator:
     """An enumerator of the typed expressions that can be built from a method's arguments and the model's state."""
 
     def __init__(self, model: Model, self_name: str, scope: Mapping[str, Type], namespace: Mapping[str, Any]) -> None:
-        self.model, self.self_name = model, self_name
+        self.model, self.self_name, self.scope, self.namespace = model, self_name, scope, namespace
         self.variables = user_variables(model)
         self.enum_names = self._find_enum_names(namespace)
         self.node_names: dict[Type, str] = {
@@ -120,10 +122,10 @@ class TermEnumerator:
         return enums
 
     def _argument_terms(self, scope: Mapping[str, Type]) -> Iterator[Term]:
-        """Yield the arguments and the fields of record arguments."""
+        """Yield the arguments and the fields of record arguments. A union has the fields that its variants share."""
         for name, kind in scope.items():
             yield Term(name, kind, 1)
-            if isinstance(kind, RecordType):
+            if isinstance(kind, RecordType | UnionType):
                 yield from (Term(f"{name}.{key}", field, 1.5) for key, field in kind.fields.items())
 
     def _state_terms(self) -> Iterator[Term]:
@@ -139,13 +141,28 @@ class TermEnumerator:
                 if is_compatible(key.type, term.type.key_type):
                     size = term.size + key.size / 2
                     yield from self._subterms(Term(f"{term.text}[{key.text}]", term.type.value_type, size), depth - 1)
-        elif isinstance(term.type, RecordType):
+        elif isinstance(term.type, RecordType | UnionType):
             yield from (Term(f"{term.text}.{key}", kind, term.size + 0.5) for key, kind in term.type.fields.items())
 
     # -- conditions
 
     def conditions(self) -> SizedExpressions:
         """Yield all conditions over one or two terms."""
+        yield from self._term_conditions()
+        for name, kind in self.scope.items():
+            if isinstance(kind, UnionType):
+                yield from self._variant_conditions(name, kind)
+
+    def _variant_conditions(self, name: str, union: UnionType) -> SizedExpressions:
+        """Yield conditions on the fields that only some variants of a union argument have. Other variants pass."""
+        for variant in union.options:
+            if fields := "|".join(key for key in variant.fields if key not in union.fields):
+                narrowed = TermEnumerator(self.model, self.self_name, {**self.scope, name: variant}, self.namespace)
+                for text, size in narrowed._term_conditions():
+                    if re.search(rf"(?<![\w.]){name}\.({fields})\b", text):
+                        yield f"not isinstance({name}, {self.self_name}.{variant.name}) or {text}", size + 0.5
+
+    def _term_conditions(self) -> SizedExpressions:
         terms = [*self.arguments, *self.state]
         for term in terms:
             yield from self._unary_conditions(term)

@@ -25,6 +25,8 @@ TRADEOFF_TEXTS = {
     "waits": "concurrent transactions block until this one ends",
     "misses": "the losing transaction changes no row, and must check for that",
     "fails": "the losing transaction gets an error, and must retry",
+    "lasts longer": "the transaction holds its locks longer, and a rollback undoes more",
+    "locks less": "the weaker locking allows concurrent changes, which no property of the model forbids",
 }
 """The explanation of each requirement that a repair can place on the real system."""
 

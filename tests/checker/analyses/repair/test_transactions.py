@@ -36,7 +36,8 @@ SEATS = SHOP.replace("item = self.items.first()", "taken = self.orders.exists()"
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
-    ("text", "costs", "level"), [(SHOP, ["waits", "fails"], "repeatable read"), (SEATS, ["fails"], "serializable")]
+    ("text", "costs", "level"),
+    [(SHOP, ["waits", "misses", "fails"], "repeatable read"), (SEATS, ["fails"], "serializable")],
 )
 def test_transaction_is_repaired_by_row_lock_or_stricter_isolation(tmp_path, text, costs, level):
     path = tmp_path / "shop.py"
@@ -46,5 +47,6 @@ def test_transaction_is_repaired_by_row_lock_or_stricter_isolation(tmp_path, tex
     assert level in result.changes[-1].text
     for change in result.changes:
         [file] = change.files
+        path.write_text(text)
         path.write_bytes(file.content())
         assert check(find_model(str(path)), z3_time=0)
