@@ -341,6 +341,15 @@ def test_networkx_parses_graphml(quorate):
 # -- output files
 
 
+@pytest.mark.parametrize(("subject", "out"), [("a.trace.json", "a.trace.json"), ("a.py:Model", "a.py")])
+def test_output_replaces_neither_the_input_nor_a_source_file(quorate, tmp_path, subject, out):
+    (tmp_path / out).write_text("mine")
+    result = quorate("show", tmp_path / subject, "--format", "json", "-o", tmp_path / out)
+    assert result.code == 2
+    assert "--out" in result.err
+    assert (tmp_path / out).read_text() == "mine"
+
+
 @pytest.mark.slow
 @needs_dot
 def test_file_extension_selects_format(quorate, lights):

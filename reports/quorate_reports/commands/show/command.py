@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
 
 from quorate.data.errors import UsageError
+from quorate.host.user_files import require_replaceable
 from quorate_reports.commands.show.options import GRAPH, TRACE, ShowOptions, is_trace_file, reject_option_group
 from quorate_reports.text.console import TextPage
 
@@ -13,8 +16,8 @@ from quorate_reports.text.console import TextPage
 def run(options: ShowOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     if options.at is not None and options.why is None:
         raise UsageError("--at requires --why", hint="name a step, as in --why 'take(w1)' --at 3")
-    if options.out and options.subject and os.path.realpath(options.out) == os.path.realpath(options.subject):
-        raise UsageError(f"--out {options.out} would overwrite the input", hint="choose another file name")
+    if options.out is not None:
+        _validate_output_file(options.out, options.subject)
     if options.subject is None or is_trace_file(options.subject) or options.why is not None:
         from quorate_reports.commands.show.trace_command import show_trace
 
@@ -26,3 +29,15 @@ def run(options: ShowOptions, page: TextPage, errors: TextPage, interrupted: Cal
 
     reject_option_group(options, TRACE)
     return GraphCommand(options, page, errors, interrupted).run()
+
+
+def _validate_output_file(path: Path, subject: str | None) -> None:
+    """Raise UsageError if `--out` names the input, a source file or a read-only file."""
+    with suppress(OSError):
+        if subject is not None and path.samefile(subject):
+            raise UsageError(f"--out {path} would overwrite the input", hint="choose another file name")
+    try:
+        if os.path.isfile(path):  # noqa: PTH113 - unlike `Path.is_file`, it never raises
+            require_replaceable(path)
+    except OSError as error:
+        raise UsageError(f"--out {path} cannot be written: {error.strerror}", hint="choose another file name") from None
