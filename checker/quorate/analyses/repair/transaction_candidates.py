@@ -84,11 +84,11 @@ def _body_changes(methods: Sequence[SqlMethod]) -> Iterator[tuple[str, Tradeoff,
     yield "lock mode", "waits", alone(map(lock_edits.strengthen_locks, methods))
     yield "lock order", "waits", alone(map(lock_edits.reorder_locks, methods))
     yield "lock order", "waits", alone_then_together(map(lock_edits.lock_rows_in_order, methods))
+    yield "condition", "misses", alone(map(conditional_update_edits, methods))
     for lock in (False, True):
         yield "boundary", "lasts longer", alone(move_into_transaction(sql, lock=lock) for sql in methods)
     for key in lock_edits.advisory_keys(methods):
         yield "advisory lock", "waits", alone_then_together(lock_edits.add_advisory_lock(sql, key) for sql in methods)
-    yield "condition", "misses", alone(map(conditional_update_edits, methods))
     yield "weaker lock", "locks less", alone(map(lock_edits.weaken_locks, methods))
     yield LAST_RESORT, "locks less", alone(map(lock_edits.drop_locks, methods))
 
