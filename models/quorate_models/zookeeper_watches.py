@@ -34,7 +34,7 @@ class ZooKeeperWatches(Model):
     Value = Int(0, changes)
     Changed = Message(src=End, dst=End)
     Answer = Message(src=End, dst=End, value=Value)
-    network = Network(Changed, Answer, order=order, duplicates=False, capacity=4)
+    network = Network(Changed, Answer, order=order, duplicates=False, capacity=changes + 2)
 
     value = Var(Value, init=0)
     watched = Bool(init=False)
