@@ -17,8 +17,6 @@ DOUBTS = {
     # These models exist to show guarantees that a store cannot give.
     "consistency": "BreaksPromise",
     "nacos": "BreaksPromise",
-    # A theorem about all protocols at once, so no mutation of an action falsifies it.
-    "cap": "NoticesNothing",
     # A theorem about quorums that does not depend on any action.
     "proof-of-stake": "TrueByDefinition",
 }

@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
 from quorate.analyses.check.check import check
 from quorate.analyses.check.vacuity.vacuity import larger_parameters
@@ -21,6 +22,7 @@ from quorate.analyses.receipt.larger_instances import (
     LargerInstances,
     check_larger_instances,
     check_lemmas,
+    find_declared_violation,
     toggled_parameters,
     violation_finding,
 )
@@ -35,6 +37,7 @@ from quorate.data.reasons.receipt_caveats import (
     BeyondBoundsUnchecked,
     DeclaredViolation,
     DisabledActions,
+    InstanceUnchecked,
     LargerSizesUnchecked,
     LemmasUnchecked,
     NoConformanceTests,
@@ -164,14 +167,22 @@ class _ReceiptBuilder:
         """Record the counterexamples that the proof attempt found, which may have any parameter values."""
         if self.proof is None:
             return
-        current = {name: count.default for name, count in model._node_counts().items()} | model.parameter_values
+        current: dict[str, Any] = {name: count.default for name, count in model._node_counts().items()}
+        current |= model.parameter_values
         values = {name: value for name, value in self.proof.parameters.items() if current.get(name) != value}
         verdicts = (self.proof.verdict, *(lemma.verdict for lemma in self.proof.lemmas))
         trace = next((verdict.trace for verdict in verdicts if isinstance(verdict, Violated)), None)
-        if trace is not None and not values:
+        if trace is None or self.larger.includes_failing(values):
+            return
+        violation = violation_finding(trace, values)
+        is_smaller = all(type(value) is int and value < current[name] for name, value in values.items())
+        if not values:
             self.findings.append(_violated(trace))
-        elif trace is not None:
-            self.larger.add_violation(type(model), violation_finding(trace, values))
+        elif is_smaller and trace.fault is None and find_declared_violation(type(model), violation) is None:
+            # A design may need its stated size, as a quorum does.
+            self.caveats.append(InstanceUnchecked(values, f"{violation.broken} fails"))
+        else:
+            self.larger.add_violation(type(model), violation)
             self.findings += self.larger.violations
 
     def check_mutants(self, build: ModelBuild, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:

@@ -2,7 +2,10 @@
 
 import pytest
 
+from quorate import prove
 from quorate.analyses.mutation.mutants import generate_mutants
+from quorate.analyses.mutation.mutation_testing import CheckSetup
+from quorate.analyses.receipt.receipt import _ReceiptBuilder, build_receipt
 from quorate.analyses.receipt.unchecked import fixed_sizes, untested_faults
 from quorate.compiler.lint import lint
 from quorate.data.reasons.receipt_caveats import describe_caveat
@@ -85,6 +88,23 @@ def test_instances_without_a_verdict_are_named(receipt_of, monkeypatch):
     caveats = [describe_caveat(caveat) for caveat in receipt_of(room(declarations), seconds=1).caveats]
     assert {"Guest=3: the search was inconclusive", "mode=b"} <= set(caveats)
     assert any(caveat.startswith("low=2: ") for caveat in caveats)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("most", "failing"), [("2 * len(self.Guest) - 2", 1), ("3", 4)])
+def test_counterexample_of_the_prover_is_a_finding_only_at_a_larger_size(tmp_path, monkeypatch, most, failing):
+    monkeypatch.setattr(_ReceiptBuilder, "check_mutants", lambda *arguments: None)
+    # Direct the prover to the failing instance, which its own choice of instances may miss.
+    monkeypatch.setattr(
+        "quorate.analyses.receipt.receipt.prove",
+        lambda build, **options: prove(build.with_parameters({"Guest": failing}), workers=1),
+    )
+    path = tmp_path / "design.py"
+    path.write_text(room("count = Int(0, 99, init=0)", "self.count += 1", f"self.count <= {most}"))
+    receipt = build_receipt(CheckSetup(str(path), {}, {}), workers=1)
+    reported = [*map(describe_finding, receipt.findings), *map(describe_caveat, receipt.caveats)]
+    assert receipt.is_clean == (failing < 2)
+    assert any(f"Guest={failing}" in line and "few fails" in line for line in reported)
 
 
 def test_sizes_that_cannot_be_raised_are_named(load):
