@@ -64,6 +64,7 @@ class CandidateResult:
     states: int = 0
     steps: tuple[tuple[str, int], ...] = ()
     digest: int = 0
+    is_too_large: bool = False
 
 
 class MutantSchema:
@@ -169,16 +170,25 @@ class MutantSchema:
 
     # -- exhaustive checking
 
-    def check(self, number: int, limits: Limits, *, liveness: bool | None = True) -> CandidateResult:
+    def check(
+        self, number: int, limits: Limits, *, liveness: bool | None = True, partial_liveness: bool = False
+    ) -> CandidateResult:
         """Model check candidate `number`. Temporal properties are checked if `liveness` is True, or if it is None and
-        the state space is small. Raise KeyboardInterrupt if the search is interrupted."""
+        the state space is small. With `partial_liveness`, they are also checked on the states found before a limit.
+        Raise KeyboardInterrupt if the search is interrupted."""
+        if self.interrupted():
+            raise KeyboardInterrupt
         search = self.new_search(number, limits)
         try:
             stopped = run_until_stopped(search.run)
             if stopped is not None:
                 if stopped == Inconclusive(Interrupted()):
                     raise KeyboardInterrupt
-                return CandidateResult(unknown=stopped.reason)
+                with suppress(StopAtLimit):
+                    partial = self.check_liveness(search, number, stopped) if partial_liveness else None
+                    if partial is not None and partial.failure is not None:
+                        return partial
+                return CandidateResult(unknown=stopped.reason, is_too_large=True)
             if search.stats.violations:
                 return CandidateResult(failure=self._pack_violation(search, number))
             unreached = [
@@ -217,18 +227,21 @@ class MutantSchema:
         site = None if first.site is None else self.kernel.system.sites[first.site]
         return PackedTrace(states, (*(action for action in actions if action is not None), *last), name, site=site)
 
-    def check_liveness(self, search: BreadthFirstSearch, number: int) -> CandidateResult | None:
-        """Return the result for the first temporal property that is violated or undecided, or None if all hold."""
+    def check_liveness(
+        self, search: BreadthFirstSearch, number: int, stopped: Inconclusive | None = None
+    ) -> CandidateResult | None:
+        """Return the result for the first temporal property that is violated, else undecided, or None if all hold."""
         if not self.temporal:
             return None
-        liveness = LivenessChecker(self.model, search, self.temporal, (), None, self.build.cache_dir)
+        liveness = LivenessChecker(self.model, search, self.temporal, (), stopped, self.build.cache_dir)
+        undecided = None
         for index, prop in enumerate(self.temporal):
             verdict, _ = liveness.check_property(index)
             if isinstance(verdict, Violated):
                 return CandidateResult(failure=self._pack_lasso(verdict.trace, search, number, prop.name))
             if not isinstance(verdict, Holds | HoldsWithinBounds):
-                return CandidateResult(unknown=f"{prop.name} is not known to hold")
-        return None
+                undecided = undecided or CandidateResult(unknown=f"{prop.name} is not known to hold")
+        return undecided
 
     def _pack_lasso(self, trace: Trace, search: BreadthFirstSearch, number: int, name: str) -> PackedTrace:
         native = [self.model.state_from_data(step.state) for step in trace.steps]
@@ -246,6 +259,8 @@ def compile_candidates(
     yield from _compile_batch(target, changes, batch, cache_dir, interrupted)
     for index, edits in enumerate(changes):
         if index not in batch:
+            if interrupted():
+                raise KeyboardInterrupt
             with (
                 suppress(LoadError, ParameterError),
                 MutantSchema(target, [], cache_dir, interrupted, always=edits) as schema,
@@ -263,6 +278,8 @@ def _compile_batch(
     """Compile changes into one schema. After a compile error, drop the offending changes, or bisect to find them."""
     if not indices:
         return
+    if interrupted():
+        raise KeyboardInterrupt
     try:
         schema = MutantSchema(target, [changes[index] for index in indices], cache_dir, interrupted)
     except LoadError as error:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any, TypeAlias
 
 import numpy as np
+from numpy.typing import NDArray
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, map_children
@@ -56,6 +57,13 @@ def _shift_slots(node: Any, offset: int) -> Any:
 def project_states(search: BreadthFirstSearch, mask: Sequence[int]) -> PackedStateSet:
     """Return the states that a search found, projected onto the bits of `mask`."""
     return frozenset(row.tobytes() for row in packed_states(search) & np.array(mask, np.uint64))
+
+
+def varying_bits(search: BreadthFirstSearch) -> NDArray[np.uint64]:
+    """Return the mask of the bits that differ between some two states of a search."""
+    rows = packed_states(search)
+    mask: NDArray[np.uint64] = np.bitwise_or.reduce(rows) ^ np.bitwise_and.reduce(rows)
+    return mask
 
 
 def state_set_digest(search: BreadthFirstSearch, mask: Sequence[int]) -> int:

@@ -54,6 +54,23 @@ def forbidden_steps_cost(candidate: Candidate) -> float:
     return FORBIDDEN_STEPS_COST * (1 - candidate.preserved)
 
 
+def overwrites_all_nodes(candidate: Candidate) -> bool:
+    """Return True if a candidate appends code that copies a value to every node or fills a set, which assumes away the
+    distributed problem. Resetting every entry to a constant, as in a cache invalidation, does not count."""
+    added = (node for edit in candidate.edits if edit.kind == "after" for node in ast.parse(edit.code).body)
+    return not candidate.merged_actions and any(_writes_all_nodes(node) for node in added)
+
+
+def _writes_all_nodes(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.For(body=[ast.Assign(value=value)]):
+            # An argument or a map entry belongs to one node.
+            return isinstance(value, ast.Name) or any(isinstance(node, ast.Subscript) for node in ast.walk(value))
+        case ast.Assign(value=ast.Call(func=ast.Name(id="set"), args=[ast.Attribute()])):
+            return True
+    return False
+
+
 def _environment_cost(action: str) -> float:
     """Return the penalty for editing an action whose name suggests that it models the environment, or else 0."""
     match = ENVIRONMENT_ACTION.search(action)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
+from dataclasses import replace
 from operator import itemgetter
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from quorate.analyses.repair.call_samples import CallLog, CallSampler, NativeSte
 from quorate.analyses.repair.candidates import Candidate, CandidateGenerator
 from quorate.analyses.repair.declaration_edits import declaration_repairs, find_full_network
 from quorate.analyses.repair.edit_pairs import best_pairs
+from quorate.analyses.repair.monitors import Monitor
 from quorate.analyses.repair.mutant_schema import (
     CandidateResult,
     GoodStep,
@@ -30,9 +32,15 @@ from quorate.analyses.repair.mutant_schema import (
 )
 from quorate.analyses.repair.preserved_behaviors import restrict_to_good_steps
 from quorate.analyses.repair.proposals import MAX_COMPARED, MAX_EQUIVALENT, RepairSelector, VerifiedCandidate
-from quorate.analyses.repair.ranking import CHANGED_STEPS_COST, RepairCostModel, forbidden_steps_cost
+from quorate.analyses.repair.ranking import (
+    CHANGED_STEPS_COST,
+    RepairCostModel,
+    forbidden_steps_cost,
+    overwrites_all_nodes,
+)
 from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.analyses.repair.results import Mend, MendResult
+from quorate.analyses.repair.verification import TimeLimit, Verifier
 from quorate.codegen.kernel import build_kernel
 from quorate.data.errors import UsageError
 from quorate.execution.missing_guard_hints import FULL_NETWORK_HINT
@@ -45,6 +53,12 @@ from quorate.search.limits import Limits, run_until_stopped
 
 DEFAULT_REPAIR_SECONDS = 60.0
 INTERRUPTED_REASON = "the search was interrupted"
+TIMEOUT_REASON = "the time limit was reached"
+SEARCH_SHARE, EXTENDED_SEARCH_SHARE = 0.6, 0.85
+"""The fraction of the time for finding candidates, and the fraction if none is found by then. Ranking and the last
+checks get the rest."""
+MAX_GROWTH, MIN_CANDIDATE_STATES = 10, 100_000
+"""A candidate is set aside if it has `MAX_GROWTH` times the model's good states, and at least this many."""
 MAX_GOOD_STATES = 50_000
 """The state limit of the search for the model's good behavior."""
 NATIVE_SAMPLE_STATES, COMPILED_SAMPLE_STATES = 40, 300
@@ -68,7 +82,7 @@ def mend(
     """Search for small edits to a model's source after which all of its properties hold.
 
     `model` is a model class or instance. `faults` maps fault names to budgets, as in `with_faults`; the repaired model
-    must tolerate them. `cache_dir` overrides the directory for compiled code. After `max_time` seconds, or once
+    must tolerate them. `cache_dir` overrides the directory for compiled code. Within `max_time` seconds, or once
     `interrupted()` returns True, the result contains the repairs found so far.
 
     Raises UsageError if there is nothing to repair, and LoadError if the model does not compile.
@@ -79,12 +93,13 @@ def mend(
         raise UsageError("mend cannot edit the result of with_faults(), which has no source file", hint=hint)
     target = RepairTarget(type(original), original.parameters_in_use, faults or {})
     cache = cache_dir or default_cache_dir()
-    deadline = time.perf_counter() + max_time
+    clock = _SearchClock(max_time, interrupted)
     with MutantSchema(target, [], cache, interrupted) as base:
+        base.interrupted = clock
         try:
-            first = base.check(0, Limits(max_time=max_time))
+            first = base.check(0, Limits())
         except KeyboardInterrupt:
-            first = CandidateResult(unknown=INTERRUPTED_REASON)
+            first = CandidateResult(unknown=clock.reason)
         if first.failure is None:
             if first.unknown is not None:
                 return MendResult(target.cls.__name__, base.model.parameter_values, "", (), 0, first.unknown)
@@ -93,19 +108,58 @@ def mend(
         if net := find_full_network(first.failure.site, base.model):
             message = f"{first.failure.violated} fails because self.{net} is full, which is a bound, not a protocol bug"
             raise UsageError(message, hint=FULL_NETWORK_HINT)
-        tried = 0
+        tried, verifier = 0, Verifier(target, base.model, cache, clock.total)
         if target.cls._has_database:
             # A lock, an isolation level or a WHERE clause repairs a transaction better than a guard does.
             from quorate.analyses.repair.transaction_edits import repair_transactions
 
             with closing(_search_good_states(base, cache)) as good:
                 needed = {name for name, taken in count_steps_by_action(good) if taken}
-            tries = [*repair_transactions(target, cache, interrupted, lambda: deadline - time.perf_counter(), needed)]
-            tried = len(tries)
-            if changes := tuple(change for repairs in tries for change in repairs):
+            found: list[Mend] = []
+            stopped = ""
+            try:
+                for repairs in repair_transactions(target, cache, clock, lambda: clock.total.remaining, needed):
+                    tried += 1
+                    found += repairs
+                    clock.has_candidates = bool(found)
+            except KeyboardInterrupt:
+                stopped = clock.reason
+            if changes := _verify_transaction_repairs(verifier, found):
                 header = type(base.model).__name__, base.model.parameter_values, first.failure.violated
-                return MendResult(*header, changes, tried)
-        return _RepairSearch(target, base, first.failure, cache, deadline, tried).run()
+                return MendResult(*header, changes, tried, stopped, rejected=tuple((+verifier.rejected).items()))
+            clock.has_candidates = False
+        return _RepairSearch(verifier, base, first.failure, clock, tried).run()
+
+
+class _SearchClock:
+    """The stop condition of the search for candidates, which ends early enough to verify them within `total`."""
+
+    def __init__(self, seconds: float, interrupted: Callable[[], bool]) -> None:
+        self.total, self.interrupted = TimeLimit(time.perf_counter() + seconds), interrupted
+        self.normal, self.extended = self.total.share(SEARCH_SHARE), self.total.share(EXTENDED_SEARCH_SHARE)
+        self.has_candidates = False
+
+    def __call__(self) -> bool:
+        return self.interrupted() or self._is_late()
+
+    def _is_late(self) -> bool:
+        return self.normal() if self.has_candidates else self.extended()
+
+    @property
+    def reason(self) -> str:
+        return TIMEOUT_REASON if self._is_late() else INTERRUPTED_REASON
+
+
+def _verify_transaction_repairs(verifier: Verifier, repairs: list[Mend]) -> tuple[Mend, ...]:
+    """Return the repairs that hold as written and at the next larger bounds."""
+    verified = []
+    for repair in filter(verifier.holds_as_written, repairs):
+        written = verifier.for_text(repair)
+        (size,) = written.check_larger([()], verifier.limit.share(1 / (len(repairs) + 1)), only_bounds=True)
+        verifier.rejected["bound"] += size.hides_behind_bound
+        if not size.hides_behind_bound:
+            verified.append(replace(repair, unchecked_at=tuple(size.unchecked)))
+    return tuple(verified)
 
 
 def _search_good_states(base: MutantSchema, cache_dir: Path) -> BreadthFirstSearch:
@@ -123,15 +177,16 @@ class _RepairSearch:
     """The state of one repair search: the known counterexamples, the call samples and the verified candidates."""
 
     def __init__(
-        self, target: RepairTarget, base: MutantSchema, trace: PackedTrace, cache_dir: Path, deadline: float, tried: int
+        self, verifier: Verifier, base: MutantSchema, trace: PackedTrace, clock: _SearchClock, tried: int
     ) -> None:
-        self.target, self.base, self.cache_dir, self.deadline = target, base, cache_dir, deadline
+        self.verifier, self.target, self.cache_dir = verifier, verifier.target, verifier.cache_dir
+        self.base, self.clock, self.monitor = base, clock, Monitor(self.target, base.model)
         self.failures: list[PackedTrace] = []
         self.failing_calls: list[CallLog] = []
         self.verified: dict[tuple[CandidateResult, tuple[bool, ...]], list[VerifiedCandidate]] = {}
         self.tried = tried
         self.essential_actions: list[str] = []
-        self.sampler = CallSampler(base.model, target.methods)
+        self.sampler = CallSampler(base.model, self.target.methods)
         self._add_counterexample(trace)
 
     def run(self) -> MendResult:
@@ -139,14 +194,21 @@ class _RepairSearch:
         with closing(_search_good_states(self.base, self.cache_dir)) as good:
             try:
                 self._sample_good_behavior(good)
-                if not self._search_candidates():
-                    stopped = "the time limit was reached"
+                self._search_candidates()
             except KeyboardInterrupt:
-                stopped = INTERRUPTED_REASON
+                stopped = self.clock.reason
             if self.verified:
-                liveness = self.failures[0].is_liveness
-                selector = RepairSelector(self.target, self.base, good, self.watched, self.cache_dir, liveness=liveness)
+                selector = RepairSelector(
+                    self.verifier,
+                    self.base,
+                    good,
+                    self.watched,
+                    self.monitor.is_observer,
+                    liveness=self.failures[0].is_liveness,
+                )
                 changes = selector.select([*self.verified.values()])
+        if self.verifier.rejected["time"]:
+            stopped = stopped or TIMEOUT_REASON
         model = self.base.model
         return MendResult(
             type(model).__name__,
@@ -156,6 +218,7 @@ class _RepairSearch:
             self.tried,
             stopped,
             tuple(self.essential_actions),
+            tuple((+self.verifier.rejected).items()),
         )
 
     # -- counterexamples and good behavior
@@ -189,6 +252,8 @@ class _RepairSearch:
 
     def _sample_good_behavior(self, good: BreadthFirstSearch) -> None:
         self.step_counts = dict(count_steps_by_action(good))
+        is_complete = good.store.count < MAX_GOOD_STATES
+        self.limits = Limits(max(MIN_CANDIDATE_STATES, MAX_GROWTH * good.store.count) if is_complete else None)
         self.steps = list(self._sample_good_steps(good))
         for calls in self.failing_calls[:1]:
             self.sampler.add_samples(calls)
@@ -214,8 +279,8 @@ class _RepairSearch:
 
     # -- candidates
 
-    def _search_candidates(self) -> bool:
-        """Try each candidate that could rank among the best, then pairs if none works. Return False on timeout."""
+    def _search_candidates(self) -> None:
+        """Try each candidate that could rank among the best, then pairs if none works."""
         methods = self.target.methods
         liveness = self.failures[0].is_liveness
         old_count = len(self.failing_calls)
@@ -227,15 +292,29 @@ class _RepairSearch:
             self.sampler.add_samples(calls)
         generator = CandidateGenerator(self.base.model, methods, self.sampler, liveness=liveness)
         costs = RepairCostModel(self.target, self.base.model)
-        priced = [(costs.cost(candidate), candidate) for candidate in generator.generate()]
+        priced = [
+            (costs.cost(candidate), candidate) for candidate in generator.generate() if self._is_admissible(candidate)
+        ]
         declarations = declaration_repairs(self.target.cls, self.target.faults, self.target.names_used_by_properties)
         priced += [(candidate.size, candidate) for candidate in declarations]
-        if not self._try_candidates(priced):
-            return False
-        return bool(self.verified) or self._try_candidates(best_pairs(priced, self.failing_calls))
+        self._try_candidates(priced)
+        if not self.verified:
+            self._try_candidates(best_pairs(priced, self.failing_calls))
 
-    def _try_candidates(self, priced: list[tuple[float, Candidate]]) -> bool:
-        """Try candidates in growing batches, cheapest first. Return False on timeout."""
+    def _is_admissible(self, candidate: Candidate) -> bool:
+        """Return False, and count the reason, for a candidate that would be no repair even if the properties held."""
+        if self.clock():
+            raise KeyboardInterrupt
+        if self.monitor.is_tampered_by(candidate.edits):
+            self.verifier.rejected["monitor"] += 1
+        elif overwrites_all_nodes(candidate):
+            self.verifier.rejected["remote write"] += 1
+        else:
+            return True
+        return False
+
+    def _try_candidates(self, priced: list[tuple[float, Candidate]]) -> None:
+        """Try candidates in growing batches, cheapest first."""
         pending, size = sorted(priced, key=itemgetter(0), reverse=True), MIN_BATCH
         while pending and not self._is_too_costly(pending[-1][0]):
             batch: list[tuple[float, Candidate]] = []
@@ -245,19 +324,14 @@ class _RepairSearch:
                 if not self._misses_counterexample(candidate):
                     batch.append((cost, candidate))
             size = min(MAX_BATCH, 2 * size)
-            if not self._check_batch(batch):
-                return False
-        return True
+            self._check_batch(batch)
 
     def _find_essential_actions(self, steps: Mapping[str, Candidate]) -> None:
         """Disable each action in turn. If the model still fails, editing only that action cannot repair it."""
         names = list(steps)
         changes = [candidate.edits for candidate in steps.values()]
         for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, self.base.interrupted):
-            time_left = self.deadline - time.perf_counter()
-            result = CandidateResult(unknown="no time")
-            if time_left > 0:
-                result = schema.check(number, Limits(max_time=time_left), liveness=self.failures[0].is_liveness or None)
+            result = schema.check(number, self.limits, liveness=self.failures[0].is_liveness or None)
             if result.failure is not None:
                 self._add_counterexample(result.failure)
             elif result.unknown is None:
@@ -274,22 +348,22 @@ class _RepairSearch:
         costs = sorted(group[0].cost for group in self.verified.values())
         return len(costs) >= MAX_COMPARED and cost >= costs[MAX_COMPARED - 1]
 
-    def _check_batch(self, batch: list[tuple[float, Candidate]]) -> bool:
-        """Model check the candidates that no known counterexample rules out. Return False on timeout."""
+    def _check_batch(self, batch: list[tuple[float, Candidate]]) -> None:
+        """Model check the candidates that no known counterexample rules out."""
         changes = [candidate.edits for _, candidate in batch]
         for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, self.base.interrupted):
-            time_left, (cost, candidate) = self.deadline - time.perf_counter(), batch[index]
-            if time_left <= 0:
-                return False
+            cost, candidate = batch[index]
+            if self.clock():
+                raise KeyboardInterrupt
             if self._is_too_costly(cost):
-                return True
+                return
             # An edit that changes a variable's type also changes the packed layout.
             same_layout = schema.kernel.system.variables == self.base.kernel.system.variables
             if self._misses_counterexample(candidate) or (
                 same_layout and any(schema.reproduces_violation(number, f) for f in self.failures[-MAX_REPLAYS:])
             ):
                 continue
-            result = schema.check(number, Limits(max_time=time_left), liveness=self.failures[0].is_liveness or None)
+            result = schema.check(number, self.limits, liveness=self.failures[0].is_liveness or None)
             if result.failure is None and result.unknown is None:
                 # Replace the estimated cost of forbidden steps with the measured one.
                 flags = schema.replay(number, self.steps, self.watched) if same_layout else (True,) * len(self.steps)
@@ -298,7 +372,8 @@ class _RepairSearch:
                 self._add_verified(VerifiedCandidate(candidate, result, cost, flags, score))
             elif result.failure is not None and same_layout:
                 self._add_counterexample(result.failure)
-        return time.perf_counter() < self.deadline
+            elif result.is_too_large:
+                self.verifier.rejected["size"] += 1
 
     def _add_verified(self, verified: VerifiedCandidate) -> None:
         """Add a verified candidate to its group of equivalent ones, unless it disables an action altogether."""
@@ -308,3 +383,6 @@ class _RepairSearch:
             behavior = verified.result, verified.preserved_steps if self.failures[0].is_liveness else ()
             group = [*self.verified.get(behavior, []), verified]
             self.verified[behavior] = sorted(group, key=lambda member: member.cost)[:MAX_EQUIVALENT]
+            self.clock.has_candidates = True
+        else:
+            self.verifier.rejected["service"] += 1

@@ -46,13 +46,16 @@ class RepairTarget:
         for number, group in enumerate((always, *switched)):
             for edit in group:
                 edits.setdefault(edit.method, []).append((number or None, edit))
-        body: dict[str, Any] = {name: self._edit_member(name, entries) for name, entries in edits.items()}
-        # A network that keeps every message already models loss and duplication.
-        retains = any(edit.code == KEEP_MESSAGES for entries in edits.values() for _, edit in entries)
-        faults = {name: n for name, n in self.faults.items() if not (retains and name in ("loss", "duplication"))}
+        body: dict[str, Any] = {name: self.edit_member(name, entries) for name, entries in edits.items()}
+        faults = self.faults_after([edit for entries in edits.values() for _, edit in entries])
         return with_faults(derive_model(self.cls, {**body, **(extra or {})}), **faults)(**self.parameters)
 
-    def _edit_member(self, name: str, edits: SwitchedEdits) -> Any:
+    def faults_after(self, edits: Sequence[Edit]) -> dict[str, Any]:
+        """Return the faults that still apply. A network that keeps every message models loss and duplication."""
+        retains = any(edit.code == KEEP_MESSAGES for edit in edits)
+        return {name: n for name, n in self.faults.items() if not (retains and name in ("loss", "duplication"))}
+
+    def edit_member(self, name: str, edits: SwitchedEdits) -> Any:
         """Return the edited version of a variable, helper, action or process, including any change of fairness."""
         declared = self.cls.lookup(name)
         if isinstance(declared, Declaration) and name not in self.processes:

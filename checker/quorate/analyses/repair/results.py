@@ -22,6 +22,10 @@ lock ("waits"), updates no row ("misses") or must retry ("fails"); FIFO delivery
 sent again"); messages are retained until answered and may arrive twice ("is kept"); a durable write before the step
 ends ("is stored"); a transaction holds its locks for more statements ("lasts longer") or excludes fewer concurrent
 changes ("locks less")."""
+Rejection: TypeAlias = Literal["monitor", "remote write", "service", "bound", "text", "size", "time"]
+"""The reason why a candidate was discarded without a counterexample at the given parameters: it changes code that only
+feeds a property ("monitor"), overwrites the state of all nodes ("remote write"), disables behavior ("service"), fails
+at a larger `Bound` ("bound") or as written to the file ("text"), or could not be checked ("size", "time")."""
 
 
 @dataclass(frozen=True)
@@ -69,7 +73,8 @@ class Mend:
     repaired model has `states` states. `runs` counts the pairs (action, later action) in the original model's
     violation-free executions, and `lost` lists the pairs that are now impossible. `never` lists the (variable, value)
     pairs that are no longer reached. `cost` is the requirement that the repair places on the real system, if any.
-    `is_whole` is True if no good behavior is known to be lost.
+    `is_whole` is True if no good behavior is known to be lost. `fails_at` lists the next larger parameter values, as
+    `name=value`, at which the repair fails, and `unchecked_at` the next larger bounds whose search did not finish.
     """
 
     places: tuple[MendPlace, ...]
@@ -81,6 +86,8 @@ class Mend:
     edits: tuple[Edit, ...] = ()
     cost: Tradeoff = ""
     is_whole: bool = False
+    fails_at: tuple[str, ...] = ()
+    unchecked_at: tuple[str, ...] = ()
 
     @property
     def text(self) -> str:
@@ -92,7 +99,8 @@ class Mend:
 class MendResult(Renderable):
     """The result of `mend` for `model` at `parameters`. `changes` lists the repairs, best first. `broken` names the
     violated property or the error. `tried` counts the candidates considered, and `stopped` is the reason why the search
-    ended early, or "". `shared` lists the actions that every counterexample needs."""
+    ended early, or "". `shared` lists the actions that every counterexample needs. `rejected` counts the
+    candidates that were discarded for a reason other than a counterexample at these parameters."""
 
     model: str
     parameters: Mapping[str, Any]
@@ -101,3 +109,4 @@ class MendResult(Renderable):
     tried: int
     stopped: str = ""
     shared: tuple[str, ...] = ()
+    rejected: tuple[tuple[Rejection, int], ...] = ()

@@ -223,7 +223,6 @@ def set_keywords(file: FileText, call: ast.expr, new: str) -> TextEdit:
             return TextEdit(end, end, f"({new})")
         case ast.Call(args=args, keywords=keywords):
             names = {keyword.arg for keyword in parse_expr(f"dict({new})").keywords}  # type: ignore[attr-defined]
-            names |= {"fair_per"} if "fair" in names else set()
             end, old = file.span(call)[1] - 1, [keyword for keyword in keywords if keyword.arg in names]
             if not old:
                 return TextEdit(end, end, f", {new}" if args or keywords else new)

@@ -20,6 +20,7 @@ def repair_result_to_data(result: MendResult, code: Exit, reproduce: str) -> dic
         "broken": result.broken,
         "tried": result.tried,
         "shared": list(result.shared),
+        "rejected": dict(result.rejected),
         "stopped": result.stopped or None,
         "changes": [_repair_to_data(change) for change in result.changes],
         "exit_code": int(code),
@@ -36,6 +37,8 @@ def _repair_to_data(change: Mend) -> dict[str, Any]:
         "kinds_of_runs": change.runs,
         "lost": [{"action": later, "after": first} for first, later in change.lost],
         "never": [{"variable": name, "value": value} for name, value in change.never],
+        "fails_at": list(change.fails_at),
+        "unchecked_at": list(change.unchecked_at),
         "cost": change.cost or None,
         "files": [_file_to_data(file) for file in change.files],
     }

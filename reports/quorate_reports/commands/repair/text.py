@@ -29,6 +29,17 @@ TRADEOFF_TEXTS = {
     "locks less": "the weaker locking allows concurrent changes, which no property of the model forbids",
 }
 """The explanation of each requirement that a repair can place on the real system."""
+STRONG_FAIRNESS_TEXT = "assumes strong fairness: the action is eventually taken if it is enabled infinitely often"
+REJECTION_TEXTS = {
+    "monitor": "changing or reading code that only feeds a property",
+    "remote write": "overwriting the state of every node",
+    "service": "disabling correct behavior",
+    "bound": "failing when a Bound is larger by one",
+    "text": "failing as written to the file",
+    "size": "having too many states to check",
+    "time": "lack of time to verify them",
+}
+"""The explanation of each reason for discarding a candidate."""
 
 
 def repair_headline(result: MendResult) -> str:
@@ -41,13 +52,15 @@ def repair_headline(result: MendResult) -> str:
 
 
 def repair_notes(result: MendResult) -> list[str]:
-    """Return notes on why the search stopped and, if it found no repair, which actions need a redesign."""
+    """Return notes on why the search stopped and, if it found no repair, what was tried."""
     tried = pluralize(result.tried, "candidate")
     notes = [f"{result.stopped} after {tried}"] if result.stopped else []
     if not result.changes and not result.stopped:
         notes.append(f"{tried} {'was' if result.tried == 1 else 'were'} tried")
+    if not result.changes:
+        notes += [f"{count:,} discarded for {REJECTION_TEXTS[reason]}" for reason, count in result.rejected]
     if not result.changes and result.shared:
-        notes.append(f"every counterexample needs {join_names(result.shared)}: change the design there")
+        notes.append(f"every counterexample needs {join_names(result.shared)}, but the fix may be in another action")
     return notes
 
 
@@ -72,7 +85,19 @@ def write_repairs(page: TextPage, result: MendResult) -> None:
 
 
 def describe_tradeoff(change: Mend) -> str:
+    """Describe a repair's cost, and the larger sizes at which it fails or was not verified."""
+    clauses = [_describe_cost(change)]
+    if change.fails_at:
+        clauses.append(f"fails at {join_names(change.fails_at)}")
+    if change.unchecked_at:
+        clauses.append(f"not fully checked at {join_names(change.unchecked_at)}")
+    return "; ".join(clauses)
+
+
+def _describe_cost(change: Mend) -> str:
     """Describe a repair's cost: what it demands of the real system, or which valid behavior it rules out."""
+    if change.cost == "happens" and any('fair="strong"' in edit.code for edit in change.edits):
+        return STRONG_FAIRNESS_TEXT
     if change.cost:
         return TRADEOFF_TEXTS[change.cost]
     if change.lost:
