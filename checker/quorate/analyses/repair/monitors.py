@@ -11,7 +11,7 @@ import ast
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from quorate.analyses.repair.edits import DISABLE_ACTION, STANDALONE_KINDS, Edit, find_methods
+from quorate.analyses.repair.edits import DISABLE_ACTION, STANDALONE_KINDS, Edit, find_methods, is_require
 from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.analyses.repair.terms_in_scope import user_variables
 from quorate.compiler.source import SourceFunction
@@ -28,7 +28,7 @@ MUTATORS = frozenset({"pop", "popleft", "update", "delete", "create", "save", "g
 class Monitor:
     """The monitor of a model. `names` holds its variables, helpers and locals (as `method.local`)."""
 
-    def __init__(self, target: RepairTarget, model: Model) -> None:
+    def __init__(self, target: RepairTarget, model: Model, *, liveness: bool = False) -> None:
         self.target, self.observed = target, target.names_used_by_properties
         self.variables = {name for name, kind in user_variables(model).items() if not isinstance(kind, NetworkType)}
         self.actions = {action.name for action in model.actions}
@@ -44,6 +44,8 @@ class Monitor:
         for source in (source for sources in self.functions.values() for source in sources):
             self._add_dependences(source)
         self.names = self._find_sinks()
+        # For a liveness property, copying such a step would only claim that the goal was reached.
+        self.flag_steps = set[str]() if liveness else set(self._find_flag_steps())
 
     def is_tampered_by(self, edits: Sequence[Edit]) -> bool:
         """Return True if the edits change the monitor, or make the protocol read a value that only the monitor has."""
@@ -68,7 +70,16 @@ class Monitor:
         foreign = (self.names & self.derived) - method.accessed_names
         if any(name in foreign for name, _ in self._reads(new, source)):
             return True
-        return edit.kind in ("before", "after") and bool(self._effects(new, source) & self.names & self.variables)
+        is_added = edit.kind in ("before", "after") and edit.code not in self.flag_steps
+        return is_added and bool(self._effects(new, source) & self.names & self.variables)
+
+    def _find_flag_steps(self) -> Iterator[str]:
+        """Yield the statement of each action that does nothing but set a flag. It models an event of the system, so a
+        repair may make it part of another step."""
+        for method in (method for name, method in self.target.methods.items() if name in self.actions):
+            match [statement for statement in method.body if not is_require(statement)]:
+                case [ast.Assign(value=ast.Constant(value=True)) as statement]:
+                    yield ast.unparse(statement)
 
     # -- the dependence graph
 

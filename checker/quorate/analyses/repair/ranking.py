@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from quorate.analyses.repair.candidates import Candidate, is_increment
 from quorate.analyses.repair.edits import STANDALONE_KINDS, Edit, EditableMethod, apply_edits, find_accesses, loop_vars
@@ -68,6 +68,17 @@ def _writes_all_nodes(statement: ast.stmt) -> bool:
             return isinstance(value, ast.Name) or any(isinstance(node, ast.Subscript) for node in ast.walk(value))
         case ast.Assign(value=ast.Call(func=ast.Name(id="set"), args=[ast.Attribute()])):
             return True
+    return False
+
+
+def reads_bound(candidate: Candidate, target: RepairTarget, bounds: Collection[str]) -> bool:
+    """Return True if a candidate makes the protocol depend on a `Bound`, which a real system does not have."""
+    for edit in candidate.edits:
+        if edit.kind not in STANDALONE_KINDS and not candidate.merged_actions:
+            method = target.source_methods[edit.method]
+            old = find_accesses(method.nodes[edit.node_index], method.self_name) if edit.kind == "instead" else set()
+            if any(name in bounds for name, _ in find_accesses(ast.parse(edit.code), method.self_name) - old):
+                return True
     return False
 
 

@@ -37,6 +37,7 @@ from quorate.analyses.repair.ranking import (
     RepairCostModel,
     forbidden_steps_cost,
     overwrites_all_nodes,
+    reads_bound,
 )
 from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.analyses.repair.results import Mend, MendResult
@@ -180,7 +181,7 @@ class _RepairSearch:
         self, verifier: Verifier, base: MutantSchema, trace: PackedTrace, clock: _SearchClock, tried: int
     ) -> None:
         self.verifier, self.target, self.cache_dir = verifier, verifier.target, verifier.cache_dir
-        self.base, self.clock, self.monitor = base, clock, Monitor(self.target, base.model)
+        self.base, self.clock, self.monitor = base, clock, Monitor(self.target, base.model, liveness=trace.is_liveness)
         self.failures: list[PackedTrace] = []
         self.failing_calls: list[CallLog] = []
         self.verified: dict[tuple[CandidateResult, tuple[bool, ...]], list[VerifiedCandidate]] = {}
@@ -309,6 +310,8 @@ class _RepairSearch:
             self.verifier.rejected["monitor"] += 1
         elif overwrites_all_nodes(candidate):
             self.verifier.rejected["remote write"] += 1
+        elif reads_bound(candidate, self.target, self.verifier.bounds):
+            self.verifier.rejected["bound"] += 1
         else:
             return True
         return False

@@ -24,8 +24,9 @@ ends ("is stored"); a transaction holds its locks for more statements ("lasts lo
 changes ("locks less")."""
 Rejection: TypeAlias = Literal["monitor", "remote write", "service", "bound", "text", "size", "time"]
 """The reason why a candidate was discarded without a counterexample at the given parameters: it changes code that only
-feeds a property ("monitor"), overwrites the state of all nodes ("remote write"), disables behavior ("service"), fails
-at a larger `Bound` ("bound") or as written to the file ("text"), or could not be checked ("size", "time")."""
+feeds a property ("monitor"), overwrites the state of all nodes ("remote write"), disables behavior ("service"), reads
+a `Bound` or fails at a larger one ("bound"), fails as written to the file ("text"), or could not be checked ("size",
+"time")."""
 
 
 @dataclass(frozen=True)

@@ -34,7 +34,7 @@ REJECTION_TEXTS = {
     "monitor": "changing or reading code that only feeds a property",
     "remote write": "overwriting the state of every node",
     "service": "disabling correct behavior",
-    "bound": "failing when a Bound is larger by one",
+    "bound": "reading a Bound, or failing when it is larger by one",
     "text": "failing as written to the file",
     "size": "having too many states to check",
     "time": "lack of time to verify them",

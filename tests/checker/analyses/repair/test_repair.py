@@ -307,13 +307,14 @@ def test_correct_or_generated_model_is_refused(model):
 
 @pytest.mark.slow
 def test_repairs_found_before_an_interrupt_are_returned(model):
-    boat, counts = model(BOAT), []
-    for calls in (1, 60, 10_000):
+    boat, polls = model(BOAT), itertools.count()
+    assert not mend(boat, interrupted=lambda: next(polls) < 0).stopped
+    counts = []
+    for calls in (1, next(polls) - 1):
         asked = itertools.count()
         result = mend(boat, interrupted=lambda asked=asked, calls=calls: next(asked) >= calls)
-        assert bool(result.stopped) == (calls < 10_000)
+        assert result.stopped == "the search was interrupted"
         counts.append(len(result.changes))
-    assert counts == sorted(counts)
     assert counts[0] == 0 < counts[1]
 
 
