@@ -78,9 +78,12 @@ def state_set_digest(search: BreadthFirstSearch, mask: Sequence[int]) -> int:
     return digest
 
 
-def find_action_pairs(graph: TransitionGraph) -> ActionPairs:
+def find_action_pairs(graph: TransitionGraph, *, loops: bool) -> ActionPairs:
+    """Return the action orderings of a graph. Steps that change no variable count only with `loops`."""
     names = [label.action for label in graph.label_ranges]
     sources, targets, taken = graph.edge_arrays()
+    counted = (sources != targets) | loops
+    sources, targets, taken = sources[counted], targets[counted], taken[counted]
     all_states, pairs = np.ones(graph.state_count, bool), set[tuple[str, str]]()
     for action in np.unique(taken):
         later = graph.reachable_from(all_states, np.unique(targets[taken == action]).astype(np.intp))

@@ -55,10 +55,12 @@ MAX_COMPARED_STATES = 1_000_000
 
 @dataclass(frozen=True)
 class BehaviorSummary:
-    """The action orderings, variable values and transitions of a model. `moves` counts the transitions that change
-    the state, and `steps` counts all transitions by action. `varying` names the variables that are not constant."""
+    """The action orderings, variable values and transitions of a model. `moving_pairs` and `moves` cover only the
+    transitions that change the state, and `steps` counts all transitions by action. `varying` names the variables that
+    are not constant."""
 
     pairs: ActionPairs
+    moving_pairs: ActionPairs
     values: ReachedValues
     moves: int
     steps: Mapping[str, int]
@@ -151,7 +153,8 @@ class RepairSelector:
             for name, kind in search.kernel.system.variables
             if bits >> search.kernel.layout.offsets[name] & (1 << occupied_bits(kind)) - 1
         )
-        return BehaviorSummary(find_action_pairs(graph), values, count_moves(graph), steps, varying)
+        pairs, moving_pairs = (find_action_pairs(graph, loops=loops) for loops in (True, False))
+        return BehaviorSummary(pairs, moving_pairs, values, count_moves(graph), steps, varying)
 
     def select(self, equivalents: Sequence[Sequence[VerifiedCandidate]]) -> tuple[Mend, ...]:
         """Return the best repairs as source patches, taking one from each group of equivalent candidates."""
@@ -233,15 +236,14 @@ class RepairSelector:
                     self.states[index] = index if self.is_liveness else verified.result.digest
         # An action that was merged into another, or a fault that no longer applies, is not lost behavior.
         actions = {action.name for action in schema.kernel.system.actions} - verified.candidate.merged_actions
-        lost = {pair for pair in self.baseline.pairs - (after or self.baseline).pairs if actions.issuperset(pair)}
-        unreached = self.baseline.values - (after or self.baseline).values
-        frozen = (self.baseline.varying - (after or self.baseline).varying) & set(user_variables(self.model))
+        old, new = self.baseline, after or self.baseline
+        forbidden = {pair for pair in old.pairs - new.pairs if actions.issuperset(pair)}
+        lost = forbidden | {pair for pair in old.moving_pairs - new.moving_pairs if actions.issuperset(pair)}
+        idle = actions & {later for _, later in old.moving_pairs} - {later for _, later in new.moving_pairs}
+        unreached, frozen = old.values - new.values, (old.varying - new.varying) & set(user_variables(self.model))
         # A property holds vacuously if the action that detects its violation can no longer follow its cause.
-        if (
-            frozen
-            or _freezes_variable(self.baseline.values, unreached)
-            or any(self.is_observer(later) for _, later in lost)
-        ):
+        is_blind = any(self.is_observer(later) for _, later in forbidden)
+        if is_blind or idle or frozen or _freezes_variable(old.values, unreached):
             self.verifier.rejected["service"] += 1
             return None
         is_whole = (

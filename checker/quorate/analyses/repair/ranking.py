@@ -47,6 +47,8 @@ ENVIRONMENT_COST, DELAYABLE_COST = 12.0, 3.0
 """The costs of editing an environment action that the system cannot control, and one that it can delay."""
 BLOCKED_RECEIVE_COST = 2.0
 """The cost of guarding the handler of a message that is consumed on receipt, which may then never be received."""
+COMPARE_AND_SET_DISCOUNT = 1.0
+"""The discount for a guard that compares a variable with the value about to be assigned to it, like a fencing token."""
 
 
 def forbidden_steps_cost(candidate: Candidate) -> float:
@@ -79,6 +81,17 @@ def reads_bound(candidate: Candidate, target: RepairTarget, bounds: Collection[s
             old = find_accesses(method.nodes[edit.node_index], method.self_name) if edit.kind == "instead" else set()
             if any(name in bounds for name, _ in find_accesses(ast.parse(edit.code), method.self_name) - old):
                 return True
+    return False
+
+
+def _compares_before_write(method: EditableMethod, guard: ast.Module) -> bool:
+    """Return True if the guard only compares the two sides of one of the method's assignments."""
+    match guard.body:
+        case [ast.Expr(value=ast.Call(args=[ast.Compare(left=left, comparators=[right], ops=[op])]))]:
+            sides = {ast.unparse(left), ast.unparse(right)}
+            writes = (node for node in method.nodes if isinstance(node, ast.Assign))
+            is_assigned = any(sides == {ast.unparse(node.targets[0]), ast.unparse(node.value)} for node in writes)
+            return is_assigned and isinstance(op, ast.Lt | ast.LtE | ast.Gt | ast.GtE)
     return False
 
 
@@ -154,7 +167,8 @@ class RepairCostModel:
             edit.method in self.consumers and edit.code.startswith("require(") for edit in candidate.edits
         )
         literals = max((self._literal_cost(*args) for args in body_edits), default=0.0)
-        return candidate.size + accesses + env_cost + blocking + literals + forbidden_steps_cost(candidate)
+        discount = COMPARE_AND_SET_DISCOUNT * any(_compares_before_write(m, tree) for m, _, tree in body_edits)
+        return candidate.size - discount + accesses + env_cost + blocking + literals + forbidden_steps_cost(candidate)
 
     def _literal_cost(self, method: EditableMethod, edit: Edit, tree: ast.AST) -> float:
         """Return the cost of the comparisons with integer literals that an edit introduces."""
