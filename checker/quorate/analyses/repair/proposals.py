@@ -111,10 +111,14 @@ def _select_distinct(
     return tuple(repair for _, _, repair in shown.values())[:MAX_SHOWN]
 
 
-def _freezes_variable(before: ReachedValues, lost_values: ReachedValues) -> bool:
-    """Return True if a variable that used to change is now constant, which suggests a lack of progress."""
-    old_counts, lost_counts = Counter(name for name, _ in before), Counter(name for name, _ in lost_values)
-    return any(count > 1 and old_counts[name] - lost_counts[name] <= 1 for name, count in old_counts.items())
+def _freezes_variable(before: ReachedValues, after: ReachedValues) -> bool:
+    """Return True if a variable that had several values has only one, with or without counting None. That suggests a
+    lack of progress or a fixed answer."""
+    for ignored in ("", "None"):
+        old, new = (Counter(name for name, value in values if value != ignored) for values in (before, after))
+        if any(count > 1 and new[name] <= 1 for name, count in old.items()):
+            return True
+    return False
 
 
 class RepairSelector:
@@ -243,7 +247,7 @@ class RepairSelector:
         unreached, frozen = old.values - new.values, (old.varying - new.varying) & set(user_variables(self.model))
         # A property holds vacuously if the action that detects its violation can no longer follow its cause.
         is_blind = any(self.is_observer(later) for _, later in forbidden)
-        if is_blind or idle or frozen or _freezes_variable(old.values, unreached):
+        if is_blind or idle or frozen or _freezes_variable(old.values, old.values & new.values):
             self.verifier.rejected["service"] += 1
             return None
         is_whole = (

@@ -166,6 +166,8 @@ class TermEnumerator:
         terms = [*self.arguments, *self.state]
         for term in terms:
             yield from self._unary_conditions(term)
+        sequences = [(term, term.type.max_len) for term in terms if isinstance(term.type, SeqType)]
+        terms += [Term(f"len({term.text})", IntType(0, limit), term.size + 0.5) for term, limit in sequences]
         for left, right in itertools.combinations(terms, 2):
             for text, extra in self._binary_conditions(left, right):
                 yield text, left.size + right.size + extra
