@@ -243,7 +243,8 @@ class RepairSelector:
         old, new = self.baseline, after or self.baseline
         forbidden = {pair for pair in old.pairs - new.pairs if actions.issuperset(pair)}
         lost = forbidden | {pair for pair in old.moving_pairs - new.moving_pairs if actions.issuperset(pair)}
-        idle = actions & {later for _, later in old.moving_pairs} - {later for _, later in new.moving_pairs}
+        edited = actions & {edit.method for edit in verified.candidate.edits}
+        idle = edited & {later for _, later in old.moving_pairs} - {later for _, later in new.moving_pairs}
         unreached, frozen = old.values - new.values, (old.varying - new.varying) & set(user_variables(self.model))
         # A property holds vacuously if the action that detects its violation can no longer follow its cause.
         is_blind = any(self.is_observer(later) for _, later in forbidden)
