@@ -76,6 +76,8 @@ def _rebuild(target: RepairTarget, repair: Mend, owner: type, name: str, new: as
     method = target.source_methods.get(name)
     source = method.source if method else next(s for cls, _, s in find_methods(target.cls, {name}) if cls is owner)
     member: Any = build_edited_function(EditableMethod(owner, replace(source, tree=new)), [])
+    # State variables have replaced the tables that a decorator may name as argument types.
+    scope = {**vars(owner), **vars(owner).get("_database", {})}
     for decorator in reversed(new.decorator_list):
-        member = eval(ast.unparse(decorator), source.code.__globals__, dict(vars(owner)))(member)
+        member = eval(ast.unparse(decorator), source.code.__globals__, scope)(member)
     return member

@@ -7,8 +7,10 @@ import pytest
 from quorate import check
 from quorate.analyses.mutation.mutants import generate_mutants
 from quorate.analyses.repair.call_samples import CallSampler
+from quorate.analyses.repair.patched_model import load_patched
 from quorate.analyses.repair.repair import mend
 from quorate.analyses.repair.repair_target import RepairTarget
+from quorate.analyses.repair.results import Mend
 from quorate.analyses.repair.source_patches import patch_files
 from quorate.analyses.repair.transaction_candidates import find_sql_methods, transaction_candidates
 from quorate.compiler.build import ModelBuild
@@ -134,3 +136,13 @@ def test_lock_is_added_in_a_helper(tmp_path):
     model = find_model(str(path))
     sampler = CallSampler(model(), RepairTarget(model, {}, {}).methods)
     assert sampler.instrumented.variables.keys() == model().variables.keys()
+
+
+def test_patched_transaction_may_take_a_table_as_an_argument_type(tmp_path):
+    path = tmp_path / "bank.py"
+    path.write_text(source(atomic(SET_A, SET_B)).replace("a=Int(1, 2)", "a=rows"))
+    target = RepairTarget(find_model(str(path)), {}, {})
+    [sql] = find_sql_methods(target)
+    edits = next(transaction_candidates([sql])).edits
+    patched = load_patched(target, Mend((), patch_files(edits, {"run": sql.method}), 0, edits=edits))
+    assert patched.cls.lookup("run").arguments["a"] is target.cls.lookup("run").arguments["a"]
