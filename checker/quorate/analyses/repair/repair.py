@@ -319,7 +319,11 @@ class _RepairSearch:
     def _try_candidates(self, priced: list[tuple[float, Candidate]]) -> None:
         """Try candidates in growing batches, cheapest first."""
         pending, size = sorted(priced, key=itemgetter(0), reverse=True), MIN_BATCH
-        while pending and not self._is_too_costly(pending[-1][0]):
+        while pending:
+            if self._is_too_costly(pending[-1][0]):
+                if not self._drop_bound_dependent():
+                    return
+                continue
             batch: list[tuple[float, Candidate]] = []
             while pending and len(batch) < size:
                 cost, candidate = pending.pop()
@@ -328,6 +332,21 @@ class _RepairSearch:
                     batch.append((cost, candidate))
             size = min(MAX_BATCH, 2 * size)
             self._check_batch(batch)
+
+    def _drop_bound_dependent(self) -> bool:
+        """Drop the best groups whose members all fail at a larger bound, so that they do not crowd out more expensive
+        repairs. Return True if there were any."""
+        count = len(self.verified)
+        best = sorted(self.verified.items(), key=lambda item: item[1][0].cost)[:MAX_COMPARED]
+        for rank in range(MAX_EQUIVALENT):
+            changes = [group[rank].candidate.edits for _, group in best]
+            sizes = self.verifier.check_larger(changes, self.clock.normal, only_bounds=True)
+            best = [item for item, size in zip(best, sizes, strict=True) if size.hides_behind_bound]
+            for behavior, group in best:
+                if len(group) == rank + 1:
+                    self.verifier.rejected["bound"] += len(self.verified.pop(behavior))
+            best = [item for item in best if item[0] in self.verified]
+        return len(self.verified) < count
 
     def _find_essential_actions(self, steps: Mapping[str, Candidate]) -> None:
         """Disable each action in turn. If the model still fails, editing only that action cannot repair it."""
@@ -358,8 +377,9 @@ class _RepairSearch:
             cost, candidate = batch[index]
             if self.clock():
                 raise KeyboardInterrupt
-            if self._is_too_costly(cost):
-                return
+            while self._is_too_costly(cost):
+                if not self._drop_bound_dependent():
+                    return
             # An edit that changes a variable's type also changes the packed layout.
             same_layout = schema.kernel.system.variables == self.base.kernel.system.variables
             if self._misses_counterexample(candidate) or (

@@ -60,6 +60,7 @@ class Verifier:
     def __init__(self, target: RepairTarget, model: Model, cache_dir: Path, limit: TimeLimit) -> None:
         self.target, self.cache_dir, self.limit = target, cache_dir, limit
         self.rejected = Counter[Rejection]()
+        self._results: dict[tuple[RepairTarget, str, tuple[Edit, ...]], CandidateResult] = {}
         declared = model.parameters()
         self.larger = increment_parameters(declared, model.parameter_values)
         self.bounds = [name for name in self.larger if declared[name].is_bound]
@@ -117,14 +118,15 @@ class Verifier:
         self, name: str, changes: Sequence[tuple[Edit, ...]], limit: TimeLimit
     ) -> Iterable[tuple[int, CandidateResult]]:
         """Return the index and the result of each change that could be checked in time with `name` raised."""
-        results: list[tuple[int, CandidateResult]] = []
+        new = [edits for edits in changes if (self.target, name, edits) not in self._results]
         larger = RepairTarget(self.target.cls, {**self.target.parameters, name: self.larger[name]}, self.target.faults)
         limits = Limits(max_states=MAX_STATES_AT_BOUND if name in self.bounds else MAX_STATES_AT_PARAMETER)
         try:
             with suppress(LoadError, ParameterError):
-                for index, schema, number in compile_candidates(larger, changes, self.cache_dir, limit):
-                    results.append((index, schema.check(number, limits, partial_liveness=True)))
+                for index, schema, number in compile_candidates(larger, new, self.cache_dir, limit):
+                    self._results[self.target, name, new[index]] = schema.check(number, limits, partial_liveness=True)
         except KeyboardInterrupt:
             if not limit():
                 raise
-        return results
+        results = (self._results.get((self.target, name, edits)) for edits in changes)
+        return [(index, result) for index, result in enumerate(results) if result is not None]

@@ -155,7 +155,7 @@ def test_a_guard_that_moves_the_bug_past_a_bound_is_detected(load):
     hidden, sound = verifier.check_larger(changes, verifier.limit)
     assert (hidden.hides_behind_bound, hidden.fails) == (True, ["ticks=3"])
     assert (sound.hides_behind_bound, sound.fails, sound.unchecked) == (False, [], [])
-    assert verifier.check_larger(changes, TimeLimit(0))[0].unchecked == ["ticks=3"]
+    assert verifier_for(target).check_larger(changes, TimeLimit(0))[0].unchecked == ["ticks=3"]
 
 
 @pytest.mark.parametrize(
