@@ -32,6 +32,7 @@ class Monitor:
         self.target, self.observed = target, target.names_used_by_properties
         self.variables = {name for name, kind in user_variables(model).items() if not isinstance(kind, NetworkType)}
         self.actions = {action.name for action in model.actions}
+        self.handlers = {action.name for action in model.actions if action.kind == "receive"}
         self.functions: dict[str, list[SourceFunction]] = defaultdict(list)
         for _, name, source in find_methods(target.cls, names_used_by_actions(target.cls) - set(target.processes)):
             self.functions[name].append(source)
@@ -62,7 +63,7 @@ class Monitor:
     def _tampers(self, edit: Edit) -> bool:
         method, new = self.target.source_methods[edit.method], ast.parse(edit.code)
         source, node = method.source, method.nodes[edit.node_index]
-        if edit.kind not in ("before", "after"):
+        if edit.kind not in ("before", "after") and not self._ignores_messages(edit):
             enclosing = [part for part in source.nodes if isinstance(part, ast.stmt) and node in ast.walk(part)]
             effects = self._effects(enclosing[-1], source)
             if effects and effects <= self.names:
@@ -72,6 +73,22 @@ class Monitor:
             return True
         is_added = edit.kind in ("before", "after") and edit.code not in self.flag_steps
         return is_added and bool(self._effects(new, source) & self.names & self.variables)
+
+    def _ignores_messages(self, edit: Edit) -> bool:
+        """Return True if an edit only makes a whole handler conditional on its message, as a guard would. The handler
+        must not test the state already, because such a test may be what detects the violation."""
+        method = self.target.source_methods[edit.method]
+        if edit.method not in self.handlers or len(method.body) > 1:
+            return False
+        [statement], node = method.body, method.nodes[edit.node_index]
+        names = {part.id for part in ast.walk(ast.parse(edit.code)) if isinstance(part, ast.Name)}
+        match statement:
+            case ast.If(test=test, orelse=[]) if node is test:
+                is_stateless = all(name not in self.variables for name, _ in self._reads(test, method.source))
+                is_narrowed = is_stateless and edit.code.startswith(f"{ast.unparse(test)} and ")
+            case _:
+                is_narrowed = node is statement and edit.kind == "only if" and not isinstance(statement, ast.If)
+        return is_narrowed and method.arguments[0] in names
 
     def _find_flag_steps(self) -> Iterator[str]:
         """Yield the statement of each action that does nothing but set a flag. It models an event of the system, so a

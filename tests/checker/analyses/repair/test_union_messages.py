@@ -56,7 +56,7 @@ def test_guard_compares_a_field_of_one_variant(tmp_path):
     path = tmp_path / "sessions.py"
     path.write_text(SESSIONS.replace("FIELDS", "code=Int(0, 1)"))
     best = mend(find_model(str(path))).changes[0]
-    assert best.text == "require(not isinstance(m, me.Ack) or m.session == me.session)"
+    assert best.text == "if isinstance(m, me.Ack) and m.session == me.session:"
 
 
 def test_assignments_are_mutated_whatever_the_first_parameter_is_called(tmp_path):
