@@ -25,12 +25,11 @@ from pathlib import Path
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.repair.patched_model import load_patched
-
 import quorate
 import quorate_models
 from quorate import check, compare
 from quorate.analyses.repair.edits import STANDALONE_KINDS, Edit, find_accesses
+from quorate.analyses.repair.patched_model import load_patched
 from quorate.analyses.repair.ranking import ENVIRONMENT_ACTION
 from quorate.analyses.repair.repair import DEFAULT_REPAIR_SECONDS, mend
 from quorate.analyses.repair.repair_target import RepairTarget

@@ -113,7 +113,8 @@ from enum import Enum, IntEnum
 
 from quorate import Int, Model, Var, action, require, within
 
-class Mixin: pass
+class Mixin:
+    {mixin}
 {module}
 
 
@@ -154,7 +155,7 @@ SOURCES = {
     },
     "which function an alias is": {"module": "guard = (require, within)[N - 1]", "guard": "guard", "read": "1"},
     "a keyword-only default": {"attribute": "top = N", "parameter": ", *, top=top", "read": "top"},
-    "a mixin after Model": {"module": "class Mixin:\n    def top(self): return N", "read": "self.top()"},
+    "a mixin after Model": {"mixin": "def top(self): return N", "read": "self.top()"},
     "the value of an Enum member": {
         "module": "class Mode(Enum): SLOW = N",
         "attribute": "mode = Mode.SLOW",
@@ -168,7 +169,7 @@ SOURCES = {
 @pytest.mark.parametrize("source", SOURCES)
 def test_edit_that_changes_the_ir_changes_the_fingerprint(source, digest, tmp_path):
     """Regression: values of unknown types had empty fingerprints, so `--resume` kept a stale "holds" verdict."""
-    parts = {"module": "", "attribute": "", "parameter": "", "guard": "require"} | SOURCES[source]
+    parts = {"module": "", "mixin": "pass", "attribute": "", "parameter": "", "guard": "require"} | SOURCES[source]
     texts = [re.sub(r"\bN\b", number, READER.format(**parts)) for number in "12"]
     compiled = []
     for number, text in enumerate(texts):

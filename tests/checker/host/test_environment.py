@@ -59,7 +59,8 @@ def test_missing_llvmlite_prints_one_message_and_no_traceback(llvmlite, tmp_path
     (tmp_path / "llvmlite.py").write_text(llvmlite)
     (tmp_path / "counter.py").write_text(ASSERTS)
     program = [sys.executable, "-m", "quorate", "check", "counter.py"]
-    process = subprocess.run(program, cwd=tmp_path, capture_output=True, text=True, check=False)
+    environment = os.environ | {"PYTHONPATH": str(tmp_path)}
+    process = subprocess.run(program, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
     assert process.returncode == UsageError.exit_code
     assert process.stderr.count("needs llvmlite") == 1
     assert "Traceback" not in process.stderr
