@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -19,6 +20,9 @@ from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import StopAtLimit, run_until_stopped
 from quorate.search.results import ExploredSpace
+
+CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
+"""False in a browser, whose substitute for NumPy has only one-dimensional arrays."""
 
 
 def can_check_temporal(search: ExploredSpace) -> bool:
@@ -67,6 +71,8 @@ class TemporalChecker:
                 self.unreduced[index] = "refinement"
             elif any(breaks[node] for node in nodes):
                 self.unreduced[index] = "property"
+            elif not CAN_BUILD_QUOTIENT:
+                self.unreduced[index] = "browser"
 
     def _check_on_full_graph(self, reduced: BreadthFirstSearch) -> None:
         with closing(reduced.without_symmetry()) as search:

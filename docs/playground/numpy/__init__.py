@@ -71,9 +71,9 @@ class ndarray:  # noqa: N801 - NumPy's name
     def __getitem__(self, index: Any) -> Any:
         if isinstance(index, slice):
             return ndarray(self.memory[index])
-        if not isinstance(index, ndarray):
+        if not isinstance(index, ndarray | list):
             return self.memory[index]
-        if index.memory.format == "?":
+        if isinstance(index, ndarray) and index.memory.format == "?":
             _same_length(self, index)
             return _made(compress(self, index), self.memory.format)
         return _made(map(self.memory.__getitem__, index), self.memory.format)

@@ -159,3 +159,10 @@ def test_refinement_needs_the_full_graph(always_reduce):
     full, reduced = (check(Refining, symmetry=enabled) for enabled in (False, True))
     assert [(use.name, use.cause) for use in reduced.symmetry.full_graph] == [("same", "refinement")]
     assert [item.verdict.name for item in reduced.properties] == [item.verdict.name for item in full.properties]
+
+
+@pytest.mark.slow
+def test_browser_uses_the_full_graph(always_reduce, monkeypatch):
+    monkeypatch.setattr("quorate.search.temporal.CAN_BUILD_QUOTIENT", False)
+    result = check(Token).assert_violates("stops")
+    assert [(use.name, use.cause) for use in result.symmetry.full_graph] == [("stops", "browser")]

@@ -94,11 +94,12 @@ NoSymmetryReason: TypeAlias = (
 )
 
 
-FullGraphCause: TypeAlias = Literal["property", "refinement", "fairness"]
+FullGraphCause: TypeAlias = Literal["property", "refinement", "fairness", "browser"]
 _FULL_GRAPH_CAUSES: dict[FullGraphCause, str] = {
     "property": "the condition may distinguish nodes",
     "refinement": "refinement needs every state",
     "fairness": "the fairness assumptions distinguish nodes",
+    "browser": "a browser cannot build the reduced graph",
 }
 
 
