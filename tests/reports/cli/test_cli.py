@@ -315,14 +315,13 @@ def test_unwritable_default_folder_keeps_verdict(quorate, models):
 def test_full_disk_keeps_saved_files_and_reports_error(quorate, models, monkeypatch, written, format):
     writes = []
 
-    def write(path, content):
+    def replace_file(temporary, target):
         if len(writes) == written:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-        writes.append(content)
-        return original(path, content)
+        writes.append(target)
+        temporary.replace(target)
 
-    original = Path.write_bytes
-    monkeypatch.setattr(Path, "write_bytes", write)
+    monkeypatch.setattr("quorate.host.user_files.replace_file", replace_file)
     outcome = quorate("check", f"{models}:Unsafe", "--out", "here", "--format", format)
     assert outcome.code == Exit.SAFETY
     assert ("violated" if format == "json" else "small fails") in outcome.out
