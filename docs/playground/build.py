@@ -24,13 +24,14 @@ RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
 """Pure-Python dependencies that are bundled in full."""
+UNUSED_TOOLS = ("repair", "mutation", "conformance", "receipt", "suite", "diff", "simulate")
 LEFT_OUT = (
-    *(f"quorate/analyses/{name}" for name in ("repair", "mutation", "conformance", "receipt", "disk_search", "suite")),
-    *(f"quorate_reports/commands/{name}" for name in ("repair", "mutation", "conformance", "receipt", "suite")),
+    *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "reduce")),
+    *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
     "quorate_reports/agents",
+    "quorate_reports/formats/schemas",
 )
-"""Modules omitted from the playground: they need threads or a disk, serve coding agents, or run hundreds of searches.
-"""
+"""Modules omitted to keep the download small. The page only checks, proves and explores a model."""
 
 
 def main(pyodide: Path, compiled: Path, site: Path) -> None:
