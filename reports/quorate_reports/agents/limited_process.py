@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import signal
 import sys
 from asyncio.subprocess import DEVNULL, PIPE, STDOUT
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from types import FrameType
 
 from quorate.data.errors import Exit
 from quorate.host.processes import ProcessTree
@@ -18,6 +20,8 @@ MEMORY_POLL_SECONDS = 0.1
 DRAIN_SECONDS = 2
 MAX_OUTPUT_BYTES = 200_000
 """Further output is read and discarded."""
+
+_running: set[ProcessTree] = set()
 
 
 @dataclass(frozen=True)
@@ -39,6 +43,18 @@ class CommandOutcome:
     output: str
 
 
+def kill_commands_on_termination() -> None:
+    """Make SIGTERM kill the running commands too. Each has its own session, so the signal does not reach them."""
+
+    def terminate(number: int, _: FrameType | None) -> None:
+        for tree in _running:
+            tree.kill()
+        signal.signal(number, signal.SIG_DFL)
+        signal.raise_signal(number)
+
+    signal.signal(signal.SIGTERM, terminate)
+
+
 async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits) -> CommandOutcome:
     """Run `quorate ARGUMENTS` in `folder`. However the command ends, its whole process tree is killed."""
     # -P keeps `folder`, which may contain a `random.py`, off the import path.
@@ -49,6 +65,7 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
     )
     assert process.stdout is not None
     tree, output, kill_reason = ProcessTree(process.pid), bytearray(), ""
+    _running.add(tree)
 
     async def watch_memory() -> None:
         nonlocal kill_reason
@@ -69,6 +86,7 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
         # This also runs when the agent cancels the request.
         watchdog.cancel()
         tree.kill()
+        _running.remove(tree)
     # Drain the pipe, because asyncio reports the exit only after all output has been read.
     # A daemon that the model started can keep the pipe open.
     with contextlib.suppress(TimeoutError):

@@ -34,7 +34,7 @@ class McpOptions:
 
 def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Serve until the agent disconnects. Raises UsageError if the MCP SDK is not installed."""
-    from quorate_reports.agents.limited_process import ToolLimits
+    from quorate_reports.agents.limited_process import ToolLimits, kill_commands_on_termination
 
     folder = options.project or Path()
     if not folder.is_dir():
@@ -48,6 +48,7 @@ def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Call
             raise
         hint = f"pip install {shell.quote('mcp>=2')}, or install Quorate with its extra: quorate-checker[mcp]"
         raise UsageError("quorate mcp needs the package mcp, which is not installed", hint=hint) from None
+    kill_commands_on_termination()
     # The CLI redirects `sys.stdout` to standard error during a command, but the protocol needs the real stream.
     with contextlib.redirect_stdout(sys.__stdout__):
         server(folder, ToolLimits(seconds, memory)).run("stdio")

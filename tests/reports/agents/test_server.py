@@ -1,8 +1,10 @@
 """The tools of `quorate mcp`, called through the MCP SDK's client."""
 
 import asyncio
+import contextlib
 import sys
 
+import psutil
 import pytest
 
 pytest.importorskip("mcp", reason="the extra mcp is not installed")
@@ -106,6 +108,27 @@ def test_tool_call_enforces_time_and_memory_limits(project, text, limits, said):
         assert said in ended["says"][-1]
 
     with_client(server(project, limits), use)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows ends a process without a signal")
+def test_terminated_server_kills_the_running_command(project):
+    (project / "waits.py").write_text("import os, time\nos.mkdir(f'pid-{os.getpid()}')\ntime.sleep(100)")
+    commands = []
+
+    async def use(client):
+        call = asyncio.create_task(client.call_tool("check", {"model": "waits.py"}))
+        while not (marker := next(project.glob("pid-*"), None)):
+            assert not call.done()
+            await asyncio.sleep(0.05)
+        commands.append(psutil.Process(int(marker.name.removeprefix("pid-"))))
+        commands[0].parent().terminate()
+        await asyncio.gather(call, return_exceptions=True)
+
+    with_client(StdioServerParameters(command=sys.executable, args=["-m", "quorate", "mcp", str(project)]), use)
+    with contextlib.suppress(psutil.NoSuchProcess, psutil.TimeoutExpired):
+        commands[0].wait(5)
+    assert not commands[0].is_running() or commands[0].status() == psutil.STATUS_ZOMBIE
 
 
 def test_annotations_mark_read_only_and_destructive_tools(project):
