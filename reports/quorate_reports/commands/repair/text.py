@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 MAX_LISTED_LOSSES = 2
 """The number of lost action orderings or values that are listed for a repair."""
 LOSSLESS_TEXT = "no known correct behavior is lost"
+LOSSY_WARNING = "the best repair rules out correct behavior, so it may only hide the bug"
 TRADEOFF_TEXTS = {
     "happens": "assumes fairness: the action is eventually taken if it stays enabled",
     "keeps order": "messages must arrive in the order in which they were sent",
@@ -52,9 +53,11 @@ def repair_headline(result: MendResult) -> str:
 
 
 def repair_notes(result: MendResult) -> list[str]:
-    """Return notes on why the search stopped and, if it found no repair, what was tried."""
+    """Return notes on why the search stopped, on doubtful repairs and, if it found no repair, on what was tried."""
     tried = pluralize(result.tried, "candidate")
     notes = [f"{result.stopped} after {tried}"] if result.stopped else []
+    if result.changes and (result.changes[0].lost or result.changes[0].never):
+        notes.append(LOSSY_WARNING)
     if not result.changes and not result.stopped:
         notes.append(f"{tried} {'was' if result.tried == 1 else 'were'} tried")
     if not result.changes:

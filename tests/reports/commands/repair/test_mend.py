@@ -7,8 +7,10 @@ from pathlib import Path
 import pytest
 
 from quorate import mend
+from quorate.analyses.repair.results import Mend, MendResult
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
+from quorate_reports.commands.repair.text import LOSSY_WARNING, repair_notes
 
 TILL = '''\
 """Two clerks sell one café ticket."""
@@ -127,3 +129,10 @@ def test_repair_accounts_for_injected_faults(till, quorate):
     assert "durable=True" in report["changes"][0]["places"][0]["text"]
     assert quorate("mend", "till.py", "--faults", "crash=1", "--apply", 1).code == Exit.HOLDS
     assert quorate("check", "till.py", "--faults", "crash=1").code == Exit.HOLDS
+
+
+@pytest.mark.parametrize("loss", [{"lost": (("write", "write"),)}, {"never": (("count", "2"),)}])
+def test_report_warns_only_if_the_best_repair_loses_behavior(loss):
+    whole, lossy = Mend((), (), 1), Mend((), (), 1, **loss)
+    assert repair_notes(MendResult("Store", {}, "fresh", (lossy, whole), 2)) == [LOSSY_WARNING]
+    assert repair_notes(MendResult("Store", {}, "fresh", (whole, lossy), 2)) == []
