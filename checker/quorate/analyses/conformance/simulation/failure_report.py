@@ -51,17 +51,17 @@ def describe_trigger(perturbations: Sequence[str], origin: str) -> str:
 
 
 def annotate_failure(
-    failure: BaseException, monitor: RuntimeMonitor, trigger: str, replay_command: str, test: RunningTest
+    failure: BaseException, monitor: RuntimeMonitor | None, trigger: str, replay_command: str, test: RunningTest
 ) -> BaseException:
     """Return the exception for the test to raise, with the steps, the trigger and the replay command added."""
     if isinstance(failure, QuorateError):
         # A usage error does not depend on the schedule.
         return failure.with_traceback(remove_harness_frames(failure.__traceback__))
-    lines = [trigger, f"reproduce: {replay_command}", _save_diagram(monitor, test)]
-    if isinstance(failure, NotAsTheModel):
+    lines = [trigger, f"reproduce: {replay_command}", *([] if monitor is None else [_save_diagram(monitor, test)])]
+    if monitor is not None and isinstance(failure, NotAsTheModel):
         message = "\n".join([format_failing_run(monitor), "", *lines])
         return NotAsTheModel(message).with_traceback(remove_harness_frames(failure.__traceback__))
-    steps = recent_steps(monitor)
+    steps = [] if monitor is None else recent_steps(monitor)
     history = ["Before that, the code took these steps:", *steps, ""] if steps else []
     failure.add_note("\n".join(["", *history, *lines]))
     return failure.with_traceback(skip_leading_harness_frames(failure.__traceback__))

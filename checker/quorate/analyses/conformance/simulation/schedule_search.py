@@ -52,13 +52,17 @@ class SimulatedRunResult:
 
     failure: BaseException | None
     choices: ChoiceSequence
-    monitor: RuntimeMonitor
+    monitor: RuntimeMonitor | None
     callbacks: int
+
+    @property
+    def steps(self) -> int:
+        return 0 if self.monitor is None else self.monitor.event_count
 
     @property
     def event_counts(self) -> tuple[int, int]:
         """The number of choice points and the number of reported steps."""
-        return len(self.choices.values), self.monitor.event_count
+        return len(self.choices.values), self.steps
 
     def fails_like(self, other: SimulatedRunResult) -> bool:
         """Return whether both runs ended with the same exception type."""
@@ -70,7 +74,7 @@ class ScheduleSearch:
 
     def __init__(
         self,
-        adapter: type[Adapter],
+        adapter: type[Adapter] | None,
         scenario: Callable[[], Any],
         test: RunningTest,
         max_delay: float = DELAYS[-1],
@@ -84,8 +88,9 @@ class ScheduleSearch:
         self.is_async = inspect.iscoroutinefunction(scenario)
         self.choice_points = self.preemption_points = 0
         self.first_result: SimulatedRunResult | None = None
-        self.clock, self.dfa = VirtualClock(), MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
-        self.statistics = RunStatistics() if test.wants_receipt else None
+        self.clock = VirtualClock()
+        self.dfa = None if adapter is None else MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
+        self.statistics = RunStatistics() if test.wants_receipt and adapter is not None else None
 
     def find_failure(self, runs: int, seed: object, repatch: Callable[[], None] = lambda: None) -> BaseException | None:
         """Try `runs` schedules, or replay the one in the environment. Return the exception to raise, or None.
@@ -104,13 +109,13 @@ class ScheduleSearch:
         for i in range(runs):
             with suppress_output():
                 result, is_first = self.run_first((), repatch) if not i else (self.run(seed=f"{seed}/{i}"), False)
-            steps += result.monitor.event_count
+            steps += result.steps
             self.first_result = self.first_result or result
             self.choice_points = self.choice_points or len(result.choices.values)
             self.preemption_points = self.preemption_points or result.choices.preemption_points
             if result.failure is not None:
                 return self.explain_failure(result, f"run {i + 1} of {runs}, seed {seed}", is_first=is_first)
-        if not steps:
+        if not steps and self.adapter is not None:
             return NothingCheckedError(NO_STEP_MESSAGE, hint=NO_STEP_HINT)
         return None
 
@@ -143,15 +148,14 @@ class ScheduleSearch:
             preemption_points=self.preemption_points,
             on_choice=self.statistics.record_choice if detector is None and self.statistics is not None else detector,
         )
-        monitor = RuntimeMonitor(self.dfa)
-        with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
-            listener.on_action = None if self.statistics is None else self.statistics.record_step
+        monitor = None if self.dfa is None else RuntimeMonitor(self.dfa)
+        with self._check_steps(monitor) as raise_if_failed:
             try:
                 failure, callbacks = run(
                     self.scenario,
                     choices,
                     self.clock,
-                    listener.raise_if_failed,
+                    raise_if_failed,
                     self.faults,
                     self.time_limit,
                     callback_budget,
@@ -162,6 +166,16 @@ class ScheduleSearch:
         if self.statistics is not None:
             self.statistics.end_run(choices.values)
         return SimulatedRunResult(failure, choices, monitor, callbacks)
+
+    @contextmanager
+    def _check_steps(self, monitor: RuntimeMonitor | None) -> Iterator[Callable[[], None]]:
+        """Send reported steps to `monitor`, if any. Yield a function that raises the first violation."""
+        if self.adapter is None or monitor is None:
+            yield lambda: None
+            return
+        with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
+            listener.on_action = None if self.statistics is None else self.statistics.record_step
+            yield listener.raise_if_failed
 
     # -- failure analysis
 

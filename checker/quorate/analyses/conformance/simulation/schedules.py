@@ -6,7 +6,7 @@ import functools
 import inspect
 import warnings
 from collections.abc import Callable, Collection
-from typing import Any
+from typing import Any, overload
 
 from quorate.analyses.conformance.adapter import Adapter, require_adapter_class
 from quorate.analyses.conformance.simulation.choice_sequence import DELAYS
@@ -30,15 +30,27 @@ SUPPORTED_FAULTS = (*MESSAGE_FAULTS, "crash")
 Scenario = Callable[..., Any]
 
 
+@overload
+def schedules(  # type: ignore[overload-overlap]
+    adapter: type[Adapter] | None = ...,
+    *,
+    runs: int = ...,
+    seed: int = ...,
+    longest: float = ...,
+    within: float = ...,
+    faults: Collection[str] = ...,
+) -> Callable[[Scenario], Callable[..., None]]: ...
+@overload
+def schedules(adapter: Scenario) -> Callable[..., None]: ...
 def schedules(
-    adapter: type[Adapter],
+    adapter: type[Adapter] | Scenario | None = None,
     *,
     runs: int = 300,
     seed: int = 1,
     longest: float = DELAYS[-1],
     within: float = TIME_LIMIT,
     faults: Collection[str] = (),
-) -> Callable[[Scenario], Callable[..., None]]:
+) -> Callable[..., Any]:
     """Turn a coroutine function, or a function that uses threads, into a deterministic simulation test.
 
     The test runs up to `runs` times in virtual time, and the steps that it reports are checked against the model of
@@ -48,6 +60,9 @@ def schedules(
         async def test_a_deploy():
             ...
 
+    Without an adapter, as `@schedules` or `@schedules(runs=50)`, the test checks only its own assertions, and reported
+    steps are ignored.
+
     The first run is unperturbed; the others get random delays derived from `seed`. A failure is shrunk to the fewest
     perturbations that cause it, and is reported with the steps taken and a replay command. Every run must start from
     the same state, so create mutable objects inside the test.
@@ -56,9 +71,12 @@ def schedules(
     enables "loss", "duplication", "reordering" and "disconnection" for messages, and "crash" for a `Machine`.
 
     The test raises `NotAsTheModel` for a step that the model forbids, `NeverEnds` for a run that does not terminate,
-    and NothingCheckedError if no run reports a step. Exceptions from the code under test also fail it.
+    and NothingCheckedError if it has a model and no run reports a step. Exceptions from the code also fail it.
     """
-    require_adapter_class(adapter)
+    bare_test = adapter if inspect.isfunction(adapter) else None
+    adapter_class: Any = None if bare_test else adapter
+    if adapter_class is not None:
+        require_adapter_class(adapter_class)
     faults = [faults] if isinstance(faults, str) else faults
     for fault in faults:
         if fault not in SUPPORTED_FAULTS:
@@ -76,7 +94,7 @@ def schedules(
             fixtures, undo_patches = isolate_monkeypatch(fixtures)
             bound = bind_fixtures(scenario, fixtures, deferred) if deferred else functools.partial(scenario, **fixtures)
             program = functools.partial(bound, *args)
-            search = ScheduleSearch(adapter, program, context, longest, within, faults, after_run=undo_patches)
+            search = ScheduleSearch(adapter_class, program, context, longest, within, faults, after_run=undo_patches)
             install_audit_hook()
             # A run can be aborted at any point, which leaves connections open.
             ignore_leaks = warnings.catch_warnings(action="ignore", category=ResourceWarning)
@@ -89,8 +107,9 @@ def schedules(
                 failure = search.find_failure(runs, context.seed_override or seed, repatch)
             if failure is not None:
                 raise failure
-            statistics = None if search.statistics is None else search.statistics.to_data(search.dfa)
-            context.report(search.dfa.unused_actions, statistics)
+            if search.dfa is not None:
+                statistics = None if search.statistics is None else search.statistics.to_data(search.dfa)
+                context.report(search.dfa.unused_actions, statistics)
 
         # Make pytest pass the `request` fixture in addition to the scenario's own.
         signature = inspect.signature(scenario)
@@ -100,4 +119,4 @@ def schedules(
         test.__signature__ = signature.replace(parameters=sorted([*params.values(), *extra], key=lambda p: p.kind))  # type: ignore[attr-defined]
         return test
 
-    return decorate
+    return decorate if bare_test is None else decorate(bare_test)
