@@ -14,6 +14,9 @@ from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine
 from quorate.execution.state_estimation import CandidateStateLimit
 
+MAX_TRACKED_ORDERS = 200
+"""The most configurations that the monitor tracks for overlapping calls."""
+
 CallSet: TypeAlias = frozenset[tuple[int, PackedArgs]]
 """A set of pending calls, as pairs of slot and the arguments that the model chose."""
 
@@ -55,6 +58,19 @@ is pending. Most programs report enough to stay in the second case."""
 
 def as_config_set(position: Position) -> ConfigSet:
     return position if isinstance(position, ConfigSet) else ConfigSet((Configuration(position),), {})
+
+
+class TooManyOrdersError(Exception):
+    """The pending calls can take effect in too many orders to track them all."""
+
+
+class OrderLimit(CandidateStateLimit):
+    """The limit on a closure over several pending calls, beyond which the monitor backtracks instead."""
+
+    def check(self, count: int) -> None:
+        if count > MAX_TRACKED_ORDERS:
+            raise TooManyOrdersError
+        super().check(count)
 
 
 class SilentClosure:
@@ -122,11 +138,11 @@ class SilentClosure:
             if slot is None:
                 self._enqueue(Configuration(after, linearized, reads), ConfigEdge(config, arguments, event))
             elif slot not in excluded:
-                successor = Configuration(after, linearized | {(slot, arguments)}, _without_slot(reads, slot))
+                successor = Configuration(after, linearized | {(slot, arguments)}, without_slot(reads, slot))
                 self._enqueue(successor, ConfigEdge(config, arguments, event, slot))
 
 
-def _without_slot(calls: CallSet, slot: int | None) -> CallSet:
+def without_slot(calls: CallSet, slot: int | None) -> CallSet:
     return frozenset([call for call in calls if call[0] != slot]) if calls and slot is not None else calls
 
 
@@ -140,11 +156,11 @@ def configs_after(
     """
     engine, reached = closure.engine, dict[Configuration, ConfigEdge | Configuration]()
     for config in closure:
-        state, reads = config.state, _without_slot(config.reads, slot)
+        state, reads = config.state, without_slot(config.reads, slot)
         linearized = [arguments for call_slot, arguments in config.linearized if call_slot == slot]
         if linearized:
             if engine.matches_args(linearized[0], event):
-                reached.setdefault(Configuration(state, _without_slot(config.linearized, slot), reads), config)
+                reached.setdefault(Configuration(state, without_slot(config.linearized, slot), reads), config)
             continue
         # The reads that were removed above belong to the returning call.
         call_reads = config.reads - reads if len(reads) < len(config.reads) else ()

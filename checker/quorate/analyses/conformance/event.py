@@ -14,6 +14,7 @@ from quorate.data.reasons.conformance import (
     ArgumentOutOfType,
     ArgumentsUnavailable,
     NoSuchMessage,
+    OrderConflict,
     RejectionReason,
     StateDiffers,
     StepBlocked,
@@ -210,6 +211,8 @@ class EventInterpreter:
         states = tuple({n: value for n, value in state.to_data().items() if n not in counters} for state in shown)
         steps = tuple(dict.fromkeys(enabled))
         reason = self._explain_missing_step(interpreted) if step is None else None
+        if step is not None and step.state is not None and not mismatched:
+            reason = OrderConflict()
         return ConformanceFailure(event, count, states, len(possible), steps, step, tuple(mismatched), before, reason)
 
     def _closest_step(self, possible: Sequence[State], event: Event) -> tuple[State, Attempt | None, list[str]]:

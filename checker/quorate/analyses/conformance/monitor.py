@@ -1,7 +1,8 @@
 """The runtime monitor, which tracks every model state consistent with a program's events until none is left.
 
 On a history of calls and returns, this is a linearizability check. Runs of a program repeat the same transitions, so
-transitions are memoized and a typical event costs one dictionary lookup.
+transitions are memoized and a typical event costs one dictionary lookup. When too many calls overlap to track every
+state, the monitor follows one linearization and backtracks.
 """
 
 from __future__ import annotations
@@ -12,17 +13,22 @@ from collections.abc import Callable, Hashable, Mapping, Sequence
 from functools import cached_property
 from itertools import count
 
+from quorate.analyses.conformance.backtracking import Linearization
 from quorate.analyses.conformance.configurations import (
+    MAX_TRACKED_ORDERS,
     ConfigSet,
     Configuration,
+    OrderLimit,
     Position,
     SilentClosure,
+    TooManyOrdersError,
     as_config_set,
     configs_after,
     drop_subsumed_configs,
 )
 from quorate.analyses.conformance.event import ConformanceFailure, Event, EventInterpreter
 from quorate.analyses.conformance.id_binding import IdBindings, UnboundIdError
+from quorate.analyses.conformance.linearization_search import LinearizationSearch, Observation, PathNode
 from quorate.analyses.conformance.matching_steps import (
     WARMUP_SECONDS,
     CompiledEngine,
@@ -42,6 +48,8 @@ from quorate.language.state import State
 
 MAX_CACHE_ENTRIES = 20_000
 """The limit on interned configuration sets, and separately on memoized transitions."""
+MIN_CALLS_TO_BACKTRACK = 2
+"""With fewer pending calls, a large closure is due to hidden actions or unknown state, and not to the calls."""
 NO_CALLS: Mapping[int, Event] = {}
 CACHE_MISS = ConfigSet((), {})
 """A sentinel for a transition that is not memoized yet, since None means forbidden."""
@@ -128,7 +136,7 @@ class RuntimeMonitor:
     """The monitor for one run of a program. It sets `failure` at the first step that the model forbids.
 
     Its methods raise ParameterError for an action or variable that the model lacks, UsageError if too many states are
-    possible, and KeyboardInterrupt once `interrupted` returns True.
+    possible, OverlapLimitError if too many calls overlap, and KeyboardInterrupt once `interrupted` returns True.
     """
 
     def __init__(
@@ -144,6 +152,8 @@ class RuntimeMonitor:
         self.ids = IdBindings()
         self.event_count = 0
         self.failure: ConformanceFailure | None = None
+        self._dead_ends: Mapping[Hashable, PathNode] | None = None
+        """A path to each state that was possible before the failure, if backtracking found the failure."""
 
     def compile(self, positions: Sequence[Position]) -> list[Position]:
         """Switch to the compiled engine and re-encode `positions`. No call may be pending; the history is discarded."""
@@ -151,6 +161,7 @@ class RuntimeMonitor:
         self.dfa.compile()
         self.engine = self.dfa.engine
         self._history.clear()
+        vars(self).pop("_search", None)
         return [self.dfa.intern([Configuration(self.engine.pack(state)) for state in states]) for states in decoded]
 
     @property
@@ -172,10 +183,16 @@ class RuntimeMonitor:
 
     def begin_call_in_slot(self, event: Event, slot: int) -> None:
         current = as_config_set(self.position)
-        self.position = self.dfa.intern(current.configs, {**current.calls, slot: self._interpret(event)})
+        calls = {**current.calls, slot: self._interpret(event)}
+        if isinstance(current, Linearization):
+            self.position = current.with_calls(calls)
+        else:
+            self.position = self.dfa.intern(current.configs, calls)
 
     def allows(self, event: Event) -> bool:
         """Return True if the model has a step that matches the event, without advancing the monitor."""
+        if isinstance(self.position, Linearization):
+            return self.position.extend(self._search, Observation(event, None, self.position.calls, False)) is not None
         return bool(configs_after(self._closure(self.position), event, None, read_only=False))
 
     def observe(self, event: Event, call_id: int | None = None) -> None:
@@ -196,6 +213,12 @@ class RuntimeMonitor:
                 self._enable_id_binding()
                 self.advance(event, slot)
                 return
+            except TooManyOrdersError:
+                after = self._backtrack(position, part, slot)
+                if after is None:
+                    self._history += history
+                    self._reject_after_backtracking(position, part if history else event)
+                    return
             if after is None:
                 self.failure = self.dfa.interpreter.diagnose(self.possible_states(slot), event, self.event_count)
                 return
@@ -205,6 +228,30 @@ class RuntimeMonitor:
         self.position = position
         self.event_count += 1
         self.dfa.taken_actions.add(event.action)
+
+    @cached_property
+    def _search(self) -> LinearizationSearch:
+        return LinearizationSearch(self.engine, self.dfa.hidden, self.limit.interrupted)
+
+    def _backtrack(self, position: Position, event: Event, slot: int | None) -> Position | None:
+        """Return the position after an event by searching for one linearization, or None if there is none."""
+        dfa, path = self.dfa, Linearization.of(position)
+        event = dfa.interpreter.interpret(event)
+        after = path.extend(self._search, Observation(event, slot, path.calls, dfa.is_read_only(event, slot)))
+        if after is None or self._history.maxlen != 0:
+            # `trace` needs the whole path.
+            return after
+        after = after.checkpoint(self._search)
+        if after.length == 0 and len(after.roots) <= MAX_TRACKED_ORDERS:
+            return dfa.intern([root.config for root in after.roots], after.calls)
+        return after
+
+    def _reject_after_backtracking(self, position: Position, event: Event) -> None:
+        # No path reaches the event if its result contradicts an earlier observation.
+        end = Linearization.of(position).end
+        self._dead_ends = self._search.dead_ends or {end.config.state: end}
+        states = [self.engine.unpack(state) for state in self._dead_ends]
+        self.failure = self.dfa.interpreter.diagnose(states, event, self.event_count)
 
     def _interpret(self, event: Event) -> Event:
         """Convert an event to the model's values, replacing any program ids with node names."""
@@ -228,10 +275,12 @@ class RuntimeMonitor:
         """Split an event into an action and a state observation if hidden actions or calls may run in between."""
         if event.action is None or not (self.dfa.hidden or as_config_set(self.position).calls):
             return (event,)
-        return Event(event.line, event.action, event.arguments), Event(event.line, None, {}, event.state)
+        line, text = event.line, event.text
+        return Event(line, event.action, event.arguments, {}, text), Event(line, None, {}, event.state, text)
 
     def _next_position(self, position: Position, event: Event, slot: int | None) -> Position | None:
-        """Return the memoized position after an event, or None if the event is forbidden."""
+        """Return the memoized position after an event, or None if the event is forbidden. Raises TooManyOrdersError if
+        the monitor must backtrack instead."""
         key, cache = (position, event.key, slot), self.dfa.transitions
         after = cache.get(key, CACHE_MISS)
         if after is CACHE_MISS:
@@ -254,15 +303,19 @@ class RuntimeMonitor:
         # Convert values only on the slow path, because most programs already report them in the model's form.
         event = dfa.interpreter.interpret(event)
         current = as_config_set(position)
-        configs = drop_subsumed_configs(
-            configs_after(self._closure(current), event, slot, dfa.is_read_only(event, slot))
-        )
+        if isinstance(current, Linearization):
+            raise TooManyOrdersError
+        limit = self.limit
+        if len(current.calls) >= MIN_CALLS_TO_BACKTRACK:
+            limit = OrderLimit(limit.hint, limit.interrupted)
+        closure = SilentClosure(engine, dfa.hidden, current, limit)
+        configs = drop_subsumed_configs(configs_after(closure, event, slot, dfa.is_read_only(event, slot)))
         calls = {other: call for other, call in current.calls.items() if other != slot}
         return dfa.intern(configs, calls) if configs else None
 
     def _steps_from(self, current: ConfigSet, event: Event) -> Matches:
-        """Return the matching steps from every configuration, or none if a call is pending."""
-        configs = current.configs if not current.calls else ()
+        """Return the matching steps from every configuration, or none if a call is pending or some are unknown."""
+        configs = () if current.calls or isinstance(current, Linearization) else current.configs
         return [step for config in configs for step in self.engine.steps(config.state, event)]
 
     def _closure(self, position: Position) -> SilentClosure:
@@ -279,12 +332,17 @@ class RuntimeMonitor:
     def trace(self, max_steps: int | None = None) -> Trace:
         """Return the run, or about its last `max_steps` steps, as a model trace ending with any forbidden step."""
         model, target = self.dfa.model, self.failure.before if self.failure is not None else None
-        closure = self._full_closure()
-        end = next(c for c in closure.parents if target is None or self.engine.unpack(c.state) == target)
         interpret = self.dfa.interpreter.interpret
         history = ((position, interpret(event), slot) for position, event, slot in reversed(self._history))
-        builder = WitnessBuilder(model, self.engine, self._closure, self.dfa.is_read_only)
-        run = builder.build(closure, end, history, max_steps)
+        builder = WitnessBuilder(model, self.engine, self._closure, self.dfa.is_read_only, max_steps)
+        if self._dead_ends is not None and target is not None:
+            run = builder.along_path(self._dead_ends[self.engine.pack(target)], history)
+        elif isinstance(self.position, Linearization):
+            run = builder.along_path(self.position.end, history)
+        else:
+            closure = self._closure(self.position) if target is None else self._full_closure()
+            end = next(c for c in closure.parents if target is None or self.engine.unpack(c.state) == target)
+            run = builder.from_closure(closure, end, history)
         if self.failure is None:
             return Participants(model).trace("run", None, run, None)
         event, reason = self.failure.event, describe_rejection(self.failure.reason)

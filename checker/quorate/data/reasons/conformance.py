@@ -41,8 +41,12 @@ class ArgumentsUnavailable(Fieldless):
     """A step whose arguments each have the right type, but cannot be chosen together in the current state."""
 
 
+class OrderConflict(Fieldless):
+    """A call whose step is enabled, but only in an order that contradicts other observations."""
+
+
 RejectionReason: TypeAlias = (
-    StateDiffers | StepBlocked | StepFails | NoSuchMessage | ArgumentOutOfType | ArgumentsUnavailable
+    StateDiffers | StepBlocked | StepFails | NoSuchMessage | ArgumentOutOfType | ArgumentsUnavailable | OrderConflict
 )
 
 
@@ -60,5 +64,7 @@ def describe_rejection(reason: RejectionReason) -> str:
             return f"{value} is not a value of {kind}"
         case ArgumentsUnavailable():
             return "the model does not allow these arguments in this state"
+        case OrderConflict():
+            return "its result contradicts the steps that overlap it"
         case _:
             assert_never(reason)

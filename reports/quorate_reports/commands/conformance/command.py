@@ -286,6 +286,8 @@ class CheckLogCommand:
             page.line(printable(f"{step} is blocked: {step.blocked.line()}{location}"), indent=4)
         elif step is not None and step.fault is not None:
             page.line(printable(f"{step} fails: {step.fault.message}"), indent=4)
+        elif step is not None and not verdict.mismatched:
+            page.line(printable(f"{step} is rejected: {describe_rejection(verdict.reason)}"), indent=4)
         if verdict.mismatched:
             after = "" if step is None else f"after {step}, "
             state = dict(step.state.to_data()) if step is not None and step.state is not None else verdict.samples[0]
