@@ -160,7 +160,8 @@ def test_idempotent_worker_passes():
 RUNS = """
 import asyncio, uuid
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
-from quorate.analyses.conformance.simulation.clock import VirtualClock, use_virtual_time
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.virtual_time import use_virtual_time
 from quorate.analyses.conformance.simulation.pause import pause
 from quorate.analyses.conformance.simulation.run import run
 
@@ -744,10 +745,12 @@ def test_clocks_and_randomness_are_restored_after_test():
 
     async def test():
         step("take", w="w1")
-        assert (time.time, os.urandom) != (functions[0], functions[3])
+        assert time.time() < began - 1000
         uuid.uuid4()
 
+    began = time.time()
     schedules(Jobs, runs=2)(test)()
+    assert time.time() > began - 1000
     assert (time.time, time.sleep, monotonic, os.urandom, datetime, date) == functions
     assert random.getstate() == state
 

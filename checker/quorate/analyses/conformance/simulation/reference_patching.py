@@ -1,4 +1,4 @@
-"""Patching of references to time functions and locks that were captured before a run.
+"""Patching of references to locks, and to functions that bypass the scheduler, that were captured before a run.
 
 The garbage collector finds them in modules, default arguments, closures, dicts, classes and instances.
 """
@@ -21,7 +21,6 @@ TargetMap: TypeAlias = dict[int, Any]
 ReferenceCounts: TypeAlias = dict[int, tuple[int, int]]
 """For each object's `id`: its total reference count, and the references from cached referrers."""
 SIMULATION_PACKAGE = __name__.rpartition(".")[0]
-DATETIME_MODULES = ("datetime", "_datetime")
 FULL_SCAN_THRESHOLD = 200
 """From this many targets on, scanning every object is faster than `gc.get_referrers`."""
 UNPATCHED_TYPES = (tuple, list, set, type, types.FrameType, types.ModuleType, types.BuiltinFunctionType, Thread)
@@ -35,7 +34,6 @@ class PatchSite:
     assign: Callable[[Any], None]
     original: Any
     target: Any
-    is_global: bool = False
 
     @property
     def method_name(self) -> str:
@@ -123,7 +121,7 @@ class PatchSiteFinder:
         """Return every patch site of `targets`, except those inside the `excluded` objects."""
         by_id: TargetMap = {id(target): target for target in targets}
         referrers = self._direct.find(targets)
-        # Each access to a method such as `datetime.now` creates a new bound method object.
+        # Each access to a method such as `lock.acquire` creates a new bound method object.
         methods = [obj for obj in referrers if isinstance(obj, types.BuiltinMethodType) and id(obj.__self__) in by_id]
         methods = [obj for obj in methods if obj.__name__ != "__new__"]
         non_type_ids = {id(obj) for obj in targets if not isinstance(obj, type)}
@@ -156,10 +154,47 @@ class PatchSiteFinder:
         return direct + indirect
 
 
-def _make_site(assign: Callable[[Any], None], value: Any, targets: TargetMap, *, is_global: bool = False) -> PatchSite:
+SITE_FINDER = PatchSiteFinder()
+
+
+@contextmanager
+def patch_references(replacements: dict[Any, Any]) -> Iterator[None]:
+    """Replace the references to each key of `replacements` by its value during this block, then empty the dict."""
+    functions = [fn for fn in replacements.values() if isinstance(fn, types.FunctionType)]
+    excluded = [vars(fn) for fn in functions] + [cell for fn in functions for cell in fn.__closure__ or ()]
+    with unfrozen_gc():
+        sites = SITE_FINDER.find(list(replacements), excluded)
+    # A method such as `Lock.__subclasshook__` belongs to the real type.
+    sites = [site for site in sites if not site.method_name]
+    sizes = {id(module): len(getattr(module, "__dict__", ())) for module in list(sys.modules.values())}
+    try:
+        for site in sites:
+            site.patch(replacements)
+        yield
+    finally:
+        for site in sites:
+            site.restore()
+        _unpatch_changed_modules({id(replacement): real for real, replacement in replacements.items()}, sizes)
+        # A traceback can keep this frame alive, and the next test searches for references to these functions.
+        sites.clear()
+        replacements.clear()
+
+
+def _unpatch_changed_modules(originals: Mapping[int, Any], sizes: Mapping[int, int]) -> None:
+    """Restore the originals in modules that are new, or whose number of globals differs from `sizes`."""
+    for module_name, module in list(sys.modules.items()):
+        namespace = getattr(module, "__dict__", {})
+        if sizes.get(id(module)) == len(namespace) or module_name.startswith(SIMULATION_PACKAGE):
+            continue
+        for name, value in list(namespace.items()):
+            if id(value) in originals:
+                namespace[name] = originals[id(value)]
+
+
+def _make_site(assign: Callable[[Any], None], value: Any, targets: TargetMap) -> PatchSite:
     owner = getattr(value, "__self__", None)
     is_method = isinstance(value, types.BuiltinMethodType) and id(owner) in targets
-    return PatchSite(assign, value, owner if is_method else value, is_global)
+    return PatchSite(assign, value, owner if is_method else value)
 
 
 def _sites_in_defaults(function: types.FunctionType, targets: TargetMap) -> Iterator[PatchSite]:
@@ -178,14 +213,16 @@ def _sites_in_defaults(function: types.FunctionType, targets: TargetMap) -> Iter
 def _sites_in_object(holder: Any, targets: TargetMap) -> Iterator[PatchSite]:
     if isinstance(holder, dict):
         module = str(holder.get("__name__")) if "__spec__" in holder else ""
-        # pickle needs the real classes in `datetime`, and this package needs the real functions.
-        if module in DATETIME_MODULES or module.startswith(SIMULATION_PACKAGE):
+        # This package needs the real functions.
+        if module.startswith(SIMULATION_PACKAGE):
             return
         for key, value in list(holder.items()):
             if id(value) in targets:
                 owner = _owning_class(holder, key)
-                assign = partial(holder.__setitem__, key) if owner is None else partial(_set_class_attr, owner, key)
-                yield _make_site(assign, value, targets, is_global=bool(module))
+                assign = (
+                    partial(holder.__setitem__, key) if owner is None else partial(_set_class_attr, owner, key, value)
+                )
+                yield _make_site(assign, value, targets)
     elif isinstance(holder, types.FunctionType):
         yield from _sites_in_defaults(holder, targets)
     elif isinstance(holder, types.CellType):
@@ -202,9 +239,10 @@ def _sites_in_object(holder: Any, targets: TargetMap) -> Iterator[PatchSite]:
                     yield _make_site(partial(slot.__set__, holder), value, targets)
 
 
-def _set_class_attr(owner: type, name: str, value: Any) -> None:
-    """Set a class attribute. Functions become static methods, because the C functions that they replace do not bind."""
-    setattr(owner, name, staticmethod(value) if isinstance(value, types.FunctionType) else value)
+def _set_class_attr(owner: type, name: str, original: Any, value: Any) -> None:
+    """Set a class attribute. A function becomes a static method if it replaces a C function, which does not bind."""
+    is_static = isinstance(value, types.FunctionType) and not isinstance(original, types.FunctionType)
+    setattr(owner, name, staticmethod(value) if is_static else value)
 
 
 def _slot_descriptors(cls: type) -> Iterator[tuple[str, types.MemberDescriptorType]]:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
+import sys
 from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
@@ -12,13 +14,25 @@ from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS, SimulatedEventLoop
 from quorate.analyses.conformance.simulation.sqlite_snapshots import DatabaseSnapshot
 from quorate.analyses.conformance.simulation.threads.lifecycle import schedule_threads
-from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import (
+    TIME_LIMIT,
+    NeverEnds,
+    ThreadScheduler,
+    current_scheduler,
+)
 from quorate.analyses.conformance.simulation.unhandled_exceptions import add_note_once, is_test_interruption
 
 SHUTDOWN_TIMEOUT = 60.0
 """The time that canceled tasks get to finish after a run, in virtual seconds."""
 MAX_SHUTDOWN_ATTEMPTS = 100
 """The limit on restarts of the loop when leftover callbacks stop it during shutdown."""
+DEFAULT_POLICY: Any = (
+    vars(asyncio).get("DefaultEventLoopPolicy")
+    or vars(sys.modules["asyncio.windows_events" if os.name == "nt" else "asyncio.unix_events"])[
+        "_DefaultEventLoopPolicy"
+    ]
+)
+"""The class of asyncio's default policy, whose public name is deprecated since Python 3.14."""
 THREAD_ERROR_NOTE = "A thread died with this exception. Python would only print it and continue."
 
 
@@ -47,7 +61,7 @@ def run(
         loops.append(SimulatedEventLoop(scheduler, after_callback, faults, callback_budget))
         return loops[-1]
 
-    with schedule_threads(clock, choices, time_limit) as scheduler, _suspend_outer_loop():
+    with schedule_threads(clock, choices, time_limit) as scheduler, _suspend_outer_loop(), _private_loop_policy():
         scheduler.new_loop = new_loop
         # A synchronous program uses this loop only for the cleanup.
         main = new_loop()
@@ -103,10 +117,27 @@ def _suspend_outer_loop() -> Iterator[None]:
     try:
         yield
     finally:
-        asyncio.set_event_loop(None)
         asyncio._set_running_loop(outer_loop)
         if outer_task is not None:
             tasks._enter_task(outer_loop, outer_task)
+
+
+@contextlib.contextmanager
+def _private_loop_policy() -> Iterator[None]:
+    """Use a new event loop policy, so that a run neither sees nor changes the current loop of any thread."""
+    events: Any = asyncio.events
+    outer_policy, policy = events._event_loop_policy, DEFAULT_POLICY()
+    real_factory = policy._loop_factory
+
+    def new_loop() -> Any:
+        scheduler = current_scheduler()
+        return real_factory() if scheduler is None else scheduler.new_loop()
+
+    try:
+        events._event_loop_policy, policy._loop_factory = policy, new_loop
+        yield
+    finally:
+        events._event_loop_policy = outer_policy
 
 
 def _shut_down_loop(loop: SimulatedEventLoop) -> None:

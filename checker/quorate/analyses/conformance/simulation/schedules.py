@@ -10,7 +10,7 @@ from typing import Any, overload
 
 from quorate.analyses.conformance.adapter import Adapter, require_adapter_class
 from quorate.analyses.conformance.simulation.choice_sequence import DELAYS
-from quorate.analyses.conformance.simulation.clock import use_virtual_time
+from quorate.analyses.conformance.simulation.environment import simulated_environment
 from quorate.analyses.conformance.simulation.fixtures import SCHEDULES_TEST_ATTR, bind_fixtures, isolate_monkeypatch
 from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAULTS
 from quorate.analyses.conformance.simulation.pytest_context import RunningTest
@@ -18,7 +18,7 @@ from quorate.analyses.conformance.simulation.schedule_search import ScheduleSear
 from quorate.analyses.conformance.simulation.sqlite_snapshots import snapshot_databases
 from quorate.analyses.conformance.simulation.threads.existing_locks import patch_existing_locks
 from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT
-from quorate.analyses.conformance.simulation.unsupported_apis import build_patches, install_audit_hook
+from quorate.analyses.conformance.simulation.unsupported_apis import install_audit_hook
 from quorate.data.errors import UsageError, did_you_mean, join_names
 
 REQUEST = "request"
@@ -102,7 +102,7 @@ def schedules(
                 ignore_leaks,
                 patch_existing_locks(),
                 snapshot_databases(),
-                use_virtual_time(search.clock, build_patches()) as repatch,
+                simulated_environment(search.clock) as repatch,
             ):
                 failure = search.find_failure(runs, context.seed_override or seed, repatch)
             if failure is not None:

@@ -17,6 +17,7 @@ from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequen
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.threads.existing_locks import ExistingLockPatcher
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
+from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import discard_thread_pools
 from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_of_thread
 from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector
 from quorate.analyses.conformance.simulation.threads.scheduler import (
@@ -44,19 +45,24 @@ def schedule_threads(
     try:
         yield scheduler
     finally:
-        if scheduler.started_count:
-            _shut_down_threads(scheduler)
-        ThreadScheduler.current = clock.on_sleep = None
+        try:
+            if scheduler.started_count:
+                _shut_down_threads(scheduler)
+        finally:
+            ThreadScheduler.current = clock.on_sleep = None
 
 
 def _shut_down_threads(scheduler: ThreadScheduler) -> None:
     """Terminate the remaining threads and reset their pools, so that the next run starts without any."""
     scheduler.on_shutdown()
     pools = [TemporaryPoolShutdown(pool) for pool in scheduler.pools]
-    with suppress(NeverEnds), _suppress_logging():
-        scheduler.shut_down()
-    for pool in pools:
-        pool.undo()
+    try:
+        with suppress(NeverEnds), _suppress_logging():
+            scheduler.shut_down()
+    finally:
+        for pool in pools:
+            pool.undo()
+        discard_thread_pools()
 
 
 @contextmanager

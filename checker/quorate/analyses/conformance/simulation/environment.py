@@ -1,0 +1,71 @@
+"""Installation and removal of all process-wide patches of a simulation test."""
+
+from __future__ import annotations
+
+import functools
+import sys
+from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor
+from contextlib import ExitStack, contextmanager
+from multiprocessing.process import BaseProcess
+from typing import Any
+
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.reference_patching import patch_references
+from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import POOL_METHOD_PATCHES
+from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
+from quorate.analyses.conformance.simulation.unsupported_apis import build_patches
+from quorate.analyses.conformance.simulation.virtual_time import use_virtual_time
+
+CLOCK_MOCK_METHODS = {
+    "time_machine": {"travel": ("start", "stop"), "Traveller": ("move_to", "shift")},
+    "freezegun.api": {
+        "_freeze_time": ("start", "stop"),
+        **dict.fromkeys(
+            ("FrozenDateTimeFactory", "TickingDateTimeFactory", "StepTickTimeFactory"), ("move_to", "tick")
+        ),
+    },
+}
+"""The methods, by module and class, that would set a second clock beside the virtual one."""
+CLOCK_MOCK_HINT = "set the start time in a fixture or in a decorator above @schedules, and sleep to advance the time"
+PROCESS_HINT = "use a ThreadPoolExecutor or a thread in the test"
+
+
+@contextmanager
+def simulated_environment(clock: VirtualClock) -> Iterator[Callable[[], None]]:
+    """Install virtual time and all other patches. Yield a function that also patches the modules imported since."""
+    with use_virtual_time(clock), ExitStack() as patches:
+
+        def install() -> None:
+            patches.close()
+            patches.enter_context(patch_references(build_patches()))
+            for cls, name, method in (*POOL_METHOD_PATCHES, *_rejected_methods()):
+                patches.callback(setattr, cls, name, vars(cls)[name])
+                setattr(cls, name, method)
+
+        install()
+        yield install
+
+
+def _rejected_methods() -> Iterator[tuple[type, str, Any]]:
+    """Yield the class, name and replacement of each method that simulated threads must not call."""
+    yield _reject(ProcessPoolExecutor, "submit", "subprocesses (ProcessPoolExecutor)", PROCESS_HINT)
+    yield _reject(BaseProcess, "start", "subprocesses (multiprocessing)", PROCESS_HINT)
+    for module, classes in CLOCK_MOCK_METHODS.items():
+        feature = f"{module.partition('.')[0]} to change the time"
+        for class_name, names in classes.items():
+            cls = getattr(sys.modules.get(module), class_name, object)
+            yield from (_reject(cls, name, feature, CLOCK_MOCK_HINT) for name in names if name in vars(cls))
+
+
+def _reject(cls: type, name: str, feature: str, hint: str) -> tuple[type, str, Any]:
+    real = vars(cls)[name]
+
+    @functools.wraps(real)
+    def method(*args: Any, **kwargs: Any) -> Any:
+        scheduler = current_scheduler()
+        if scheduler is not None:
+            scheduler.reject_unsupported(feature, hint)
+        return real(*args, **kwargs)
+
+    return cls, name, method

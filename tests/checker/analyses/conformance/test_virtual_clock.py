@@ -1,0 +1,178 @@
+"""Virtual time through every reference to a clock, and beside freezegun and time-machine."""
+
+import _thread
+import datetime
+import os
+import pickle
+import queue
+import subprocess
+import sys
+import time
+from functools import partial
+from unittest import mock
+
+import pytest
+import time_machine
+
+from quorate import Adapter, Bool, Model, action, schedules, step
+from quorate.analyses.conformance.simulation.builtin_redirection import BuiltinRedirection
+from quorate.data.errors import UsageError
+
+HOUR = 3600
+JUNE_2001 = 991_353_600
+
+
+class Lamp(Model):
+    on = Bool(init=False)
+
+    @action()
+    def switch(self):
+        self.on = not self.on
+
+
+class Lamps(Adapter):
+    model = Lamp
+
+
+class Moment(datetime.datetime):
+    pass
+
+
+def simulate(body, runs=2):
+    @schedules(Lamps, runs=runs)
+    def test():
+        step("switch")
+        body()
+
+    test()
+
+
+# Tuples and partials cannot be patched from outside, like the references that C extensions hold.
+CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "thread_time")
+SECONDS = tuple(partial(getattr(time, name)) for name in CLOCKS)
+NANOSECONDS = tuple(partial(getattr(time, f"{name}_ns")) for name in CLOCKS)
+if hasattr(time, "clock_gettime"):
+    SECONDS += tuple(partial(time.clock_gettime, clock) for clock in (time.CLOCK_REALTIME, time.CLOCK_MONOTONIC))
+    NANOSECONDS += tuple(partial(time.clock_gettime_ns, clock) for clock in (time.CLOCK_REALTIME, time.CLOCK_MONOTONIC))
+DATETIMES = (datetime.datetime.now, datetime.datetime.today, Moment.now, partial(datetime.datetime.now, datetime.UTC))
+SLEEP, URANDOM = partial(time.sleep), partial(os.urandom)
+
+
+def test_stored_references_read_virtual_time():
+    def read():
+        seconds = [clock() for clock in SECONDS] + [clock() / 1e9 for clock in NANOSECONDS]
+        return [*seconds, *(now().timestamp() for now in DATETIMES), os.times().elapsed]
+
+    def body():
+        before = read()
+        SLEEP(HOUR)
+        assert set(before) == {0, 1_700_000_000}
+        assert read() == pytest.approx([value + HOUR for value in before], abs=1e-3)
+        assert time.ctime() == time.asctime() == datetime.datetime.fromtimestamp(time.time()).ctime()
+        assert time.strftime("%Y") == str(time.gmtime().tm_year) == str(datetime.date.today().year) == "2023"
+        random_bytes.add(URANDOM(16))
+
+    random_bytes = set()
+    simulate(body)
+    assert len(random_bytes) == 1
+    assert URANDOM(16) not in random_bytes
+
+
+def test_call_sites_that_the_interpreter_has_specialized_are_redirected():
+    def nap(seconds, sleep=time.sleep, monotonic=time.monotonic):
+        sleep(seconds)
+        return monotonic()
+
+    for _ in range(200):
+        nap(0)
+    results = []
+    simulate(lambda: results.append(nap(5)))
+    assert set(results) == {5}
+
+
+def test_redirected_functions_keep_their_identity_and_raise_errors():
+    def body():
+        assert repr(time.sleep) == "<built-in function sleep>"
+        assert pickle.loads(pickle.dumps(time.monotonic)) is time.monotonic
+        with pytest.raises(TypeError):
+            time.sleep("long")
+
+    simulate(body)
+
+
+def test_threads_outside_the_simulation_read_real_time():
+    real_queues = requests, replies = queue.SimpleQueue(), queue.SimpleQueue()
+    began = time.time(), time.monotonic()
+    _thread.start_new_thread(lambda: (requests.get(), replies.put((time.time(), time.monotonic()))), ())
+    readings = []
+
+    def body():
+        if not readings:
+            real_queues[0].put(None)
+            readings.extend(real_queues[1].get(timeout=30))
+
+    simulate(body)
+    assert readings == pytest.approx(began, abs=HOUR)
+    assert readings[1] >= began[1]
+
+
+def test_only_built_in_functions_are_redirected():
+    with mock.patch("time.sleep"), pytest.raises(UsageError, match=r"cannot simulate time\.sleep"):
+        BuiltinRedirection(time, "sleep", print)
+
+
+def test_mocked_clock_stays_in_place():
+    readings = set()
+    with mock.patch("time.time", return_value=7.0):
+        simulate(lambda: readings.add((time.time(), datetime.datetime.now().year)))
+        assert time.time() == 7.0
+    assert readings == {(7.0, 2023)}
+
+
+@pytest.fixture(params=["freezegun", "time_machine"])
+def set_time(request):
+    if request.param == "freezegun":
+        return partial(pytest.importorskip("freezegun").freeze_time, "2001-06-01")
+    return partial(time_machine.travel, JUNE_2001)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("tick", [False, True])
+def test_clock_mock_around_a_test_sets_the_start_time(set_time, tick):
+    def body():
+        time.sleep(HOUR)
+        assert time.time() == SECONDS[0]() == datetime.datetime.now(datetime.UTC).timestamp() == JUNE_2001 + HOUR
+        assert time.monotonic() == SECONDS[1]() == HOUR
+        assert time.gmtime()[:4] == (2001, 6, 1, 1)
+        assert time.gmtime(0).tm_year == 1970
+
+    with set_time(tick=tick):
+        simulate(body)
+        assert JUNE_2001 <= time.time() < JUNE_2001 + HOUR
+    assert datetime.date.today().year > 2023
+
+
+@pytest.mark.slow
+def test_changing_a_clock_mock_inside_a_test_is_refused_at_its_line(set_time):
+    def start():
+        with set_time():
+            pass
+
+    def move():
+        mocked.move_to("2002-01-01")
+
+    with pytest.raises(UsageError, match="to change the time") as caught:
+        simulate(start)
+    assert "start" in [entry.name for entry in caught.traceback]
+    with set_time() as mocked, pytest.raises(UsageError, match="to change the time") as caught:
+        simulate(move)
+    assert "move" in [entry.name for entry in caught.traceback]
+    assert datetime.date.today().year > 2023
+
+
+@pytest.mark.slow
+def test_only_simulation_tests_import_time_machine():
+    code = "import sys, quorate_reports.cli.main; from quorate import Adapter, check, pause, step; print(*sys.modules)"
+    modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
+    assert "quorate" in modules
+    assert "time_machine" not in modules
