@@ -148,6 +148,13 @@ def test_thread_pool_from_before_the_test_is_refused_and_stays_usable():
     pool.join()
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no interval timers")
+@pytest.mark.parametrize("start", [lambda: signal.alarm(1000), lambda: signal.setitimer(signal.ITIMER_REAL, 1000)])
+def test_real_timers_are_refused(start):
+    with pytest.raises(UsageError, match=r"cannot use signal\.(alarm|setitimer)"):
+        simulate(start)
+
+
 def submit_to_executor():
     with ProcessPoolExecutor(1) as executor:
         executor.submit(abs, -1).result()

@@ -5,9 +5,12 @@ import datetime
 import os
 import pickle
 import queue
+import sqlite3
 import subprocess
 import sys
 import time
+import uuid
+from contextlib import closing
 from functools import partial
 from unittest import mock
 
@@ -116,6 +119,38 @@ def test_threads_outside_the_simulation_read_real_time():
     assert readings[1] >= began[1]
 
 
+def test_time_based_uuids_are_the_same_in_every_run():
+    ids = set()
+    simulate(lambda: ids.add((uuid.uuid1(), uuid.uuid1())))
+    ((first, second),) = ids
+    assert first != second
+
+
+@pytest.mark.parametrize(
+    ("expression", "expected"),
+    [
+        ("CURRENT_TIMESTAMP", "2023-11-14 23:13:20"),
+        ("CURRENT_DATE || CURRENT_TIME", "2023-11-1423:13:20"),
+        ("datetime('NOW', '+1 day')", "2023-11-15 23:13:20"),
+        ("date()", "2023-11-14"),
+        ("strftime('%s')", "1700003600"),
+        ("julianday('2000-01-01 12:00')", 2451545.0),
+        ("date(NULL)", None),
+        ("created FROM jobs", "2023-11-14 22:13:20"),
+    ],
+)
+def test_sqlite_reads_virtual_time(expression, expected):
+    def body():
+        with closing(sqlite3.connect(":memory:")) as database:
+            database.execute("CREATE TABLE jobs (created DEFAULT CURRENT_TIMESTAMP)")
+            database.execute("CREATE INDEX by_day ON jobs (date(created))")
+            database.execute("INSERT INTO jobs DEFAULT VALUES")
+            time.sleep(HOUR)
+            assert database.execute(f"SELECT {expression}").fetchone() == (expected,)
+
+    simulate(body, runs=1)
+
+
 def test_only_built_in_functions_are_redirected():
     with mock.patch("time.sleep"), pytest.raises(UsageError, match=r"cannot simulate time\.sleep"):
         BuiltinRedirection(time, "sleep", print)
@@ -168,6 +203,16 @@ def test_changing_a_clock_mock_inside_a_test_is_refused_at_its_line(set_time):
         simulate(move)
     assert "move" in [entry.name for entry in caught.traceback]
     assert datetime.date.today().year > 2023
+
+
+def test_clock_mock_as_an_inner_decorator_is_refused_at_its_line(set_time):
+    @set_time()
+    def body():
+        pass
+
+    line = body.__wrapped__.__code__.co_firstlineno
+    with pytest.raises(UsageError, match=f"the decorator of body, test_virtual_clock.py:{line}"):
+        simulate(body)
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import uuid
 from collections.abc import Callable
 from threading import get_ident
 from typing import ClassVar
@@ -10,6 +11,8 @@ from typing import ClassVar
 START_TIME = 1_700_000_000
 """The value of `time.time()` at the start of every run, unless freezegun or time-machine has set another."""
 NANOSECONDS = 1_000_000_000
+UUID_TIMESTAMPS = {name: None for name in vars(uuid) if name.startswith("_last_timestamp")}
+"""The initial state of the globals that keep time-based UUIDs increasing, even if the clock goes back."""
 
 
 class VirtualClock:
@@ -30,6 +33,7 @@ class VirtualClock:
     def reset(self) -> None:
         self.now, self._rng = 0.0, None
         random.seed(0)
+        vars(uuid).update(UUID_TIMESTAMPS)
 
     def elapsed_ns(self) -> int:
         return round(self.now * NANOSECONDS)

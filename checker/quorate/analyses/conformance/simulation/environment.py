@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import ExitStack, contextmanager
 from multiprocessing.process import BaseProcess
+from pathlib import Path
+from types import FrameType
 from typing import Any
 
 from quorate.analyses.conformance.simulation.clock import VirtualClock
@@ -65,7 +68,18 @@ def _reject(cls: type, name: str, feature: str, hint: str) -> tuple[type, str, A
     def method(*args: Any, **kwargs: Any) -> Any:
         scheduler = current_scheduler()
         if scheduler is not None:
-            scheduler.reject_unsupported(feature, hint)
+            scheduler.reject_unsupported(feature + _decorated_function(sys._getframe(1)), hint)
         return real(*args, **kwargs)
 
     return cls, name, method
+
+
+def _decorated_function(frame: FrameType | None) -> str:
+    """Locate the function that a clock mock decorates, which is not on the stack yet. Return "" if there is none."""
+    while frame is not None and frame.f_globals.get("__name__") in CLOCK_MOCK_METHODS:
+        for name in frame.f_code.co_freevars:
+            if inspect.isfunction(function := frame.f_locals.get(name)):
+                code = inspect.unwrap(function).__code__
+                return f" (the decorator of {code.co_name}, {Path(code.co_filename).name}:{code.co_firstlineno})"
+        frame = frame.f_back
+    return ""

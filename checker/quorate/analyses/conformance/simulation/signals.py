@@ -6,6 +6,7 @@ import asyncio
 import functools
 import os
 import signal
+import sys
 from collections.abc import Callable
 from typing import Any, ClassVar
 
@@ -102,8 +103,24 @@ def _wrap_signal(real: Callable[[int, Any], Any]) -> Callable[[int, Any], Any]:
     return set_handler
 
 
+def _wrap_timer(real: Callable[..., Any], is_real_time: Callable[..., bool]) -> Callable[..., Any]:
+    """Reject timers that count real time: their signal would bypass the simulated handlers, or reach a later test."""
+
+    @functools.wraps(real)
+    def set_timer(*args: Any) -> Any:
+        scheduler = current_scheduler()
+        if scheduler is not None and is_real_time(*args):
+            scheduler.reject_unsupported(f"signal.{real.__name__}", "use asyncio.timeout or threading.Timer")
+        return real(*args)
+
+    return set_timer
+
+
 SIGNAL_PATCHES: dict[Any, Any] = {
     os.kill: _wrap_kill(os.kill),
     signal.raise_signal: _wrap_raise_signal(signal.raise_signal),
     signal.signal: _wrap_signal(signal.signal),
 }
+if sys.platform != "win32":
+    SIGNAL_PATCHES[signal.alarm] = _wrap_timer(signal.alarm, lambda *_: True)
+    SIGNAL_PATCHES[signal.setitimer] = _wrap_timer(signal.setitimer, lambda timer, *_: timer == signal.ITIMER_REAL)

@@ -7,6 +7,7 @@ import sqlite3
 from collections.abc import Callable
 from typing import Any
 
+from quorate.analyses.conformance.simulation.sqlite_clock import override_time_functions
 from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, current_scheduler
 
 MAX_CALL_DELAY = 1.0
@@ -126,6 +127,7 @@ def _simulated_connect(database: Any, *args: Any, **kwargs: Any) -> Any:
     timeout = kwargs.pop("timeout", TimedConnection.busy_timeout)
     connection: Any = real_connect(database, timeout=0, factory=factory, **kwargs)
     connection.busy_timeout = timeout
+    override_time_functions(connection)
     # The host never loses power in a simulation, and syncing would dominate the run time.
     sqlite3.Connection.execute(connection, "PRAGMA synchronous=OFF").close()
     return connection

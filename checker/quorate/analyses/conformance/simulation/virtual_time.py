@@ -12,6 +12,7 @@ import random
 import sys
 import time
 import types
+import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from threading import get_ident
@@ -22,6 +23,7 @@ import time_machine
 from quorate.analyses.conformance.simulation.builtin_redirection import BuiltinRedirection
 from quorate.analyses.conformance.simulation.clock import NANOSECONDS, START_TIME, VirtualClock
 
+HARDWARE_ADDRESS = 0x02_00_00_00_00_01
 EPOCH = datetime.datetime(1970, 1, 1)
 MICROSECOND = datetime.timedelta(microseconds=1)
 
@@ -33,6 +35,9 @@ def use_virtual_time(clock: VirtualClock) -> Iterator[None]:
         stack.callback(random.setstate, random.getstate())
         stack.callback(setattr, VirtualClock, "current", VirtualClock.current)
         VirtualClock.current = clock
+        # Under time-machine, `uuid1` would start a subprocess to find the hardware address.
+        stack.callback(vars(uuid).update, _node=vars(uuid)["_node"])
+        vars(uuid)["_node"] = HARDWARE_ADDRESS
         if time_machine.escape_hatch.is_travelling():
             # Unlike the current time, the destination does not depend on how long the fixtures took.
             clock.start_ns = time_machine.traveller_stack[-1]._destination_timestamp_ns
