@@ -75,22 +75,22 @@ def pytest_fixture_setup(fixturedef: Any, request: Any) -> Iterator[None]:
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """List the model actions that passing tests never exercised, and write the receipt data if requested."""
+    """List the preempted modules and unexercised actions of passing tests, and write the receipt data if requested."""
     file = terminalreporter.config.getoption("--quorate-receipt")
     if file:
         _write_receipt_data(terminalreporter, Path(file))
-    # The literal duplicates `simulation.pytest_context.UNCOVERED_ACTIONS_PROPERTY` to avoid importing that module.
-    title = "actions that the code never took"
-    uncovered = {
-        report.nodeid: value
-        for report in terminalreporter.getreports("passed")
-        for name, value in getattr(report, "user_properties", ())
-        if name == title
-    }
-    if uncovered:
-        terminalreporter.section(title)
-        for test, actions in uncovered.items():
-            terminalreporter.line(f"{test}: {actions}")
+    # The literals duplicate the property names in `simulation.pytest_context` to avoid importing that module.
+    for title in ("modules in which threads were preempted", "actions that the code never took"):
+        values = {
+            report.nodeid: value
+            for report in terminalreporter.getreports("passed")
+            for name, value in getattr(report, "user_properties", ())
+            if name == title
+        }
+        if values:
+            terminalreporter.section(title)
+            for test, value in values.items():
+                terminalreporter.line(f"{test}: {value}")
 
 
 def _write_receipt_data(reporter: Any, file: Path) -> None:

@@ -1,6 +1,6 @@
-"""Choice sequences: the delays, faults and preemptions of one run, encoded as a list of integers.
+"""Choice sequences: the delays and faults of one run, encoded as a list of integers, and its preemptions.
 
-A run is a deterministic function of this list. Zero always means "no perturbation", so a list with more zeros is a
+A run is a deterministic function of both. Zero always means "no perturbation", so a list with more zeros is a
 simpler run and one shrinker works for every failure.
 """
 
@@ -8,7 +8,15 @@ from __future__ import annotations
 
 import random
 from bisect import bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from quorate.analyses.conformance.simulation.threads.preemption_pool import (
+    MAX_PREEMPTION_DELAY,
+    Preemption,
+    PreemptionPool,
+)
+from quorate.analyses.conformance.simulation.threads.switch_points import SwitchPoint
 
 DELAYS = (0.0, 0.001, 0.01, 0.1, 1.0, 10.0, 100.0)
 """The extra delays that can be injected into an operation, in seconds."""
@@ -20,6 +28,17 @@ is more. A run that still does not terminate cannot blame them."""
 
 SHRINK_VALUE_LIMIT = 10
 """The shrinker only tries replacement values below this limit."""
+MAX_SINGLE_DELAYS = 20
+"""The number of choice points at which the shrinker tries a delay in place of preemptions."""
+RESERVED_CHOICES = 2
+"""The positions in which earlier releases stored preemptions. Skipping them keeps their other schedules valid."""
+
+
+class Schedule(NamedTuple):
+    """The perturbations that determine a run."""
+
+    choices: Sequence[int] = ()
+    preemptions: Sequence[Preemption] = ()
 
 
 class ChoiceSequence:
@@ -32,15 +51,20 @@ class ChoiceSequence:
         *,
         max_delay: float = DELAYS[-1],
         choice_points: int = 0,
-        preemption_points: int = 0,
+        preemptions: Sequence[Preemption] = (),
+        pool: PreemptionPool | None = None,
         on_choice: Callable[[], None] | None = None,
     ) -> None:
         """Create a sequence whose delays are at most `max_delay` seconds.
 
-        `choice_points` and `preemption_points` are estimates from an earlier run. With few choice points, the rate is
-        raised to one perturbation per run on average. `on_choice` is called at every choice point.
+        `choice_points` is an estimate from an earlier run. With few choice points, the rate is raised
+        to one perturbation per run on average. `on_choice` is called at every choice point.
         """
-        self.preemption_points = preemption_points
+        self.pool = pool or PreemptionPool()
+        self._planned = {preemption[:3]: preemption for preemption in preemptions}
+        self.preemptions: list[Preemption] = []
+        """The planned preemptions that the run has reached."""
+        self.has_obsolete_preemption = False
         self._random_limit = max(MAX_RANDOM_CHOICES, 10 * choice_points)
         self._on_choice = on_choice
         self._delays = [0.0, *(seconds for seconds in DELAYS[1:] if seconds <= max_delay)]
@@ -50,17 +74,38 @@ class ChoiceSequence:
         self.values: list[int] = []
         self.descriptions: list[str] = []
 
+    @property
+    def schedule(self) -> Schedule:
+        """The schedule that repeats the run so far."""
+        return Schedule(strip_trailing_zeros(self.values), tuple(self.preemptions))
+
+    def skip_reserved_choices(self) -> None:
+        """Pass the reserved positions, which precede the start of the first thread."""
+        if self._on_choice is not None:
+            self._on_choice()
+        index = len(self.values)
+        self.has_obsolete_preemption = any(self._prefix[index : index + RESERVED_CHOICES])
+        self.values += [0] * RESERVED_CHOICES
+
+    def choose_preemption(self, thread: int, point: SwitchPoint, occurrence: int) -> float:
+        """Return the seconds for which the schedule preempts a thread at this occurrence of `point`, or 0."""
+        preemption = self._planned.get((thread, point.location, occurrence))
+        if preemption is None:
+            return 0.0
+        if self._on_choice is not None:
+            self._on_choice()
+        self.preemptions.append(preemption)
+        self.descriptions.append(f"{point.label} is preempted for {preemption.seconds:g} s")
+        return preemption.seconds
+
     def choose_delay(self, operation: str, max_delay: float | None = None) -> float:
         """Choose an extra delay for `operation`, in seconds and at most `max_delay`."""
         delays = self._delays
         count = (len(delays) if max_delay is None else bisect_right(delays, max_delay)) - 1
         return delays[self.choose(count, lambda n: f"{operation} takes {delays[n]:g} s longer")]
 
-    def choose(self, count: int, describe: Callable[[int], str], random_max: int | None = None) -> int:
-        """Choose one of `count` perturbations, numbered from 1, or 0 for none. `describe` labels it for the report.
-
-        With `random_max`, a random choice is 0 half of the time and otherwise at most `random_max`.
-        """
+    def choose(self, count: int, describe: Callable[[int], str]) -> int:
+        """Choose one of `count` perturbations, numbered from 1, or 0 for none. `describe` labels it for the report."""
         if not count:
             return 0
         if self._on_choice is not None:
@@ -70,15 +115,39 @@ class ChoiceSequence:
         if index < len(self._prefix):
             choice = min(self._prefix[index], count)
         elif self._rng is not None and index < self._random_limit:
-            random_max, rate = (count, self._rate) if random_max is None else (random_max, 0.5)
-            choice = self._rng.randrange(1, random_max + 1) if random_max and self._rng.random() < rate else 0
+            choice = self._rng.randrange(1, count + 1) if self._rng.random() < self._rate else 0
         self.values.append(choice)
         if choice and (description := describe(choice)):
             self.descriptions.append(description)
         return choice
 
 
-def shrink(choices: Sequence[int], fails: Callable[[list[int]], bool]) -> list[int]:
+def shrink(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
+    """Minimize a failing schedule. Preemptions are dropped first, and again once the delays are minimal."""
+    fewer = _drop_preemptions(schedule, fails)
+    choices = _shrink_choices(fewer.choices, lambda candidate: fails(Schedule(candidate, fewer.preemptions)))
+    return fewer if choices == fewer.choices else _drop_preemptions(Schedule(choices, fewer.preemptions), fails)
+
+
+def single_perturbations(schedule: Schedule, choice_points: int) -> Iterator[Schedule]:
+    """Yield schedules with one perturbation that may replace `schedule`: a delay, or one of its preemptions.
+
+    Delays come first, because their replay commands survive most edits of the code.
+    """
+    for index in range(min(choice_points, MAX_SINGLE_DELAYS)):
+        yield Schedule([*[0] * index, DELAYS.index(MAX_PREEMPTION_DELAY)])
+    for preemption in schedule.preemptions:
+        yield Schedule((), (preemption._replace(seconds=MAX_PREEMPTION_DELAY),))
+
+
+def _drop_preemptions(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
+    for dropped in reversed(schedule.preemptions):
+        candidate = Schedule(schedule.choices, tuple(kept for kept in schedule.preemptions if kept != dropped))
+        schedule = candidate if fails(candidate) else schedule
+    return schedule
+
+
+def _shrink_choices(choices: Sequence[int], fails: Callable[[list[int]], bool]) -> list[int]:
     """Minimize a failing choice sequence by zeroing or deleting ever smaller chunks, then lowering each value."""
     best = strip_trailing_zeros(choices)
     size = len(best)

@@ -9,7 +9,7 @@ from asyncio import Task
 from collections.abc import Iterable
 from pathlib import Path
 from types import CodeType, FrameType
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 LIBRARY_DIRS = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib", "purelib")})
 QUORATE_DIR = str(Path(__file__).resolve().parents[3])
@@ -23,11 +23,20 @@ class BlockedThread(Protocol):
     waits_for: object
 
 
+class BusyLoop(NamedTuple):
+    """The `waits_for` of a thread that lets time pass in a loop that never blocks."""
+
+    location: str
+
+
 def describe_waits(threads: Iterable[BlockedThread]) -> str:
     """Describe where each thread is blocked and which thread holds the lock that it needs."""
     names = {thread.ident: thread.name for thread in threads}
     frames, lines = sys._current_frames(), []
     for thread in threads:
+        if isinstance(thread.waits_for, BusyLoop):
+            lines.append(f"{thread.name} loops in {thread.waits_for.location}")
+            continue
         # An idle event loop describes its tasks instead.
         describe_tasks = getattr(thread.waits_for, "describe_pending_tasks", None)
         if describe_tasks is not None:
@@ -41,12 +50,14 @@ def describe_waits(threads: Iterable[BlockedThread]) -> str:
     return "; ".join(line for line in lines if line)
 
 
-@functools.cache
 def is_user_code(code: CodeType) -> bool:
     """Return whether `code` comes from a file outside the standard library, installed packages and Quorate."""
-    if code.co_filename.startswith("<"):
-        return False
-    return not str(Path(code.co_filename).resolve()).startswith((*LIBRARY_DIRS, QUORATE_DIR))
+    return _is_user_file(code.co_filename)
+
+
+@functools.cache
+def _is_user_file(file: str) -> bool:
+    return not file.startswith("<") and not str(Path(file).resolve()).startswith((*LIBRARY_DIRS, QUORATE_DIR))
 
 
 def user_location(frame: FrameType | None) -> str:

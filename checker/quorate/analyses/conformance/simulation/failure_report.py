@@ -4,38 +4,61 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from quorate.analyses.conformance.adapter import NotAsTheModel
 from quorate.analyses.conformance.format_steps import MAX_FULL_TRACE_STEPS, format_failing_run, recent_steps
 from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.analyses.conformance.simulation.choice_sequence import Schedule
 from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
+from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY, Preemption
 from quorate.analyses.conformance.tracebacks import remove_harness_frames, skip_leading_harness_frames
 from quorate.data.errors import QuorateError, UsageError, join_names
 
 EMPTY_SCHEDULE = "none"
 """The encoding of a schedule without perturbations."""
+CHOICE = re.compile(r"(\d{1,6}):(\d{1,6})")
+"""A delay or fault: the index of the choice point, and the choice."""
+PREEMPTION = re.compile(r"t(\d+)@([\w.-]*:\d+\.\d+)x(\d+)(?:\+(0\.\d+))?")
+"""A preemption, such as `t1@bank.py:9.2x3`: the thread, the location, the occurrence, and any unusual duration."""
 MAX_INLINE = 3
 """Up to this many perturbations are described in one sentence; more become a list."""
 MAX_LISTED = 10
 """The limit on the lines of that list."""
 
 
-def parse_schedule(encoded: str) -> list[int]:
+def parse_schedule(encoded: str) -> Schedule:
     """Decode the output of `format_schedule`. Raises UsageError if it is malformed."""
-    if encoded == EMPTY_SCHEDULE:
-        return []
-    if not re.fullmatch(r"\d{1,6}:\d{1,6}(,\d{1,6}:\d{1,6})*", encoded):
-        hint = f"copy it from a failure report, or use {EMPTY_SCHEDULE} for a run without injected delays or faults"
-        raise UsageError(f"{REPLAY_VAR}={encoded} is not a valid schedule", hint=hint)
-    choices = {int(index): int(choice) for index, _, choice in (pair.partition(":") for pair in encoded.split(","))}
-    return [choices.get(index, 0) for index in range(max(choices) + 1)]
+    choices, preemptions = dict[int, int](), list[Preemption]()
+    for item in [] if encoded == EMPTY_SCHEDULE else encoded.split(","):
+        if match := CHOICE.fullmatch(item):
+            choices[int(match[1])] = int(match[2])
+        elif match := PREEMPTION.fullmatch(item):
+            seconds = float(match[4] or MAX_PREEMPTION_DELAY)
+            preemptions.append(Preemption(int(match[1]), match[2], int(match[3]), seconds))
+        else:
+            hint = f"copy it from a failure report, or use {EMPTY_SCHEDULE} for a run without injected delays or faults"
+            raise UsageError(f"{REPLAY_VAR}={encoded} is not a valid schedule", hint=hint)
+    return Schedule([choices.get(index, 0) for index in range(max(choices, default=-1) + 1)], tuple(preemptions))
 
 
-def format_schedule(choices: Sequence[int]) -> str:
-    """Encode the nonzero choices as `index:value` pairs for the replay environment variable."""
-    return ",".join(f"{index}:{choice}" for index, choice in enumerate(choices) if choice) or EMPTY_SCHEDULE
+def format_schedule(schedule: Schedule) -> str:
+    """Encode a schedule for the replay environment variable."""
+    choices = [f"{index}:{choice}" for index, choice in enumerate(schedule.choices) if choice]
+    preemptions = [
+        f"t{thread}@{location}x{occurrence}" + ("" if seconds == MAX_PREEMPTION_DELAY else f"+{seconds:g}")
+        for thread, location, occurrence, seconds in schedule.preemptions
+    ]
+    return ",".join([*choices, *preemptions]) or EMPTY_SCHEDULE
+
+
+def describe_modules(modules: Collection[str]) -> str:
+    """List module names, or their top-level packages if there are many."""
+    if len(modules) <= MAX_LISTED:
+        return ", ".join(sorted(modules))
+    packages = Counter(module.partition(".")[0] for module in sorted(modules))
+    return ", ".join(name if count == 1 else f"{name} ({count} modules)" for name, count in packages.items())
 
 
 def describe_trigger(perturbations: Sequence[str], origin: str) -> str:

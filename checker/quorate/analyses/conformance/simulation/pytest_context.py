@@ -20,6 +20,8 @@ RECEIPT_PROPERTY = "for a receipt"
 """The pytest user property that holds a passing test's statistics for `quorate receipt`."""
 UNCOVERED_ACTIONS_PROPERTY = "actions that the code never took"
 """The pytest user property that lists the model actions that a passing test never exercised."""
+PREEMPTED_MODULES_PROPERTY = "modules in which threads were preempted"
+"""The pytest user property that lists those modules for a passing test."""
 
 
 @dataclass(frozen=True)
@@ -68,6 +70,10 @@ class RunningTest:
             self.request.node.user_properties.append((UNCOVERED_ACTIONS_PROPERTY, ", ".join(uncovered)))
         if statistics is not None:
             self.request.node.user_properties.append((RECEIPT_PROPERTY, statistics))
+
+    def report_preempted(self, modules: str) -> None:
+        if self.request is not None and modules:
+            self.request.node.user_properties.append((PREEMPTED_MODULES_PROPERTY, modules))
 
     def _node_id(self) -> str:
         if self.request is not None:

@@ -81,7 +81,7 @@ def run(
     for loop in loops:
         if not loop.is_closed():
             loop.close()
-    return failure, sum(loop.callbacks for loop in loops) + scheduler.switches
+    return failure, sum(loop.callbacks for loop in loops) + scheduler.switches + scheduler.endless_iterations
 
 
 def _first_failure(*steps: Callable[[], Any], default: BaseException | None = None) -> BaseException | None:

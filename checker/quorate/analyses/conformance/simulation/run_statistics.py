@@ -8,7 +8,7 @@ import itertools
 import sys
 import threading
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from pathlib import Path
 from types import FrameType
 from typing import Any, NamedTuple
@@ -37,7 +37,7 @@ class RunStatistics:
     def __init__(self) -> None:
         self.callers: dict[str, set[str]] = {}
         self.files: set[str] = set()
-        self.runs = Counter[tuple[int, ...]]()
+        self.runs = Counter[tuple[Hashable, ...]]()
         self.is_reordered = False
         self._tasks_by_value: dict[object, set[int]] = {}
         self._values: dict[str, dict[str, set[object]]] = {}
@@ -71,7 +71,7 @@ class RunStatistics:
         self._current_task()
         self.files |= _caller_files(sys._getframe(1))
 
-    def end_run(self, choices: Sequence[int]) -> None:
+    def end_run(self, choices: Sequence[Hashable]) -> None:
         self.runs[tuple(choices)] += 1
         if self._first_steps is None:
             self._first_steps = self._steps

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import gc
 import inspect
 import io
 import logging
 import os
 import sys
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from typing import Any
@@ -15,12 +16,19 @@ from typing import Any
 from quorate.analyses.conformance.adapter import Adapter
 from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.analyses.conformance.monitored_run import NO_STEP_HINT, NO_STEP_MESSAGE, attach_monitor
-from quorate.analyses.conformance.simulation.choice_sequence import DELAYS, ChoiceSequence, shrink, strip_trailing_zeros
+from quorate.analyses.conformance.simulation.choice_sequence import (
+    DELAYS,
+    ChoiceSequence,
+    Schedule,
+    shrink,
+    single_perturbations,
+)
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS
 from quorate.analyses.conformance.simulation.failure_report import (
     EMPTY_SCHEDULE,
     annotate_failure,
+    describe_modules,
     describe_trigger,
     format_schedule,
     parse_schedule,
@@ -33,8 +41,10 @@ from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import (
 from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
 from quorate.analyses.conformance.simulation.run import run
 from quorate.analyses.conformance.simulation.run_statistics import RunStatistics
+from quorate.analyses.conformance.simulation.threads.preemption_pool import PreemptionPool
 from quorate.analyses.conformance.simulation.threads.scheduler import NO_PREEMPTION, TIME_LIMIT, NeverEnds
-from quorate.data.errors import NothingCheckedError, QuorateError, join_names
+from quorate.analyses.conformance.simulation.threads.switch_points import is_in_packages
+from quorate.data.errors import NothingCheckedError, QuorateError, UsageError, join_names
 from quorate.host import shell
 from quorate.language.model import as_model_instance
 
@@ -44,6 +54,7 @@ REPLAY_CALLBACK_BUDGET = 2_000
 """The number of unperturbed callbacks after which a replay of a nonterminating run counts as nonterminating."""
 MAX_REPLAYS = 5
 """The number of replays that confirm that a failure is deterministic. A very long run is replayed only once."""
+UNPERTURBED = Schedule()
 
 
 @dataclass(frozen=True)
@@ -81,12 +92,13 @@ class ScheduleSearch:
         time_limit: float = TIME_LIMIT,
         faults: Collection[str] = (),
         after_run: Callable[[], None] = lambda: None,
+        packages: Collection[str] = (),
     ) -> None:
         self.adapter, self.scenario, self.test = adapter, scenario, test
         self.after_run = after_run
         self.max_delay, self.time_limit, self.faults = max_delay, time_limit, faults
         self.is_async = inspect.iscoroutinefunction(scenario)
-        self.choice_points = self.preemption_points = 0
+        self.choice_points, self.pool = 0, PreemptionPool(packages)
         self.first_result: SimulatedRunResult | None = None
         self.clock = VirtualClock()
         self.dfa = None if adapter is None else MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
@@ -99,41 +111,64 @@ class ScheduleSearch:
         """
         replay = os.environ.get(REPLAY_VAR)
         if replay is not None:
-            *warmups, replay = replay.split("/")
-            for warmup in warmups:
-                with suppress_output():
-                    self.run_first(parse_schedule(warmup), repatch)
-            result, _ = self.run_first(parse_schedule(replay), repatch)
-            return self.report_failure(result, describe_trigger(result.choices.descriptions, f"from {REPLAY_VAR}"))
+            return self.replay(replay, repatch)
         steps = 0
         for i in range(runs):
             with suppress_output():
-                result, is_first = self.run_first((), repatch) if not i else (self.run(seed=f"{seed}/{i}"), False)
+                result, is_first = (
+                    (self.run_random(f"{seed}/{i}"), False) if i else self.run_first(UNPERTURBED, repatch)
+                )
             steps += result.steps
             self.first_result = self.first_result or result
             self.choice_points = self.choice_points or len(result.choices.values)
-            self.preemption_points = self.preemption_points or result.choices.preemption_points
             if result.failure is not None:
                 return self.explain_failure(result, f"run {i + 1} of {runs}, seed {seed}", is_first=is_first)
         if not steps and self.adapter is not None:
             return NothingCheckedError(NO_STEP_MESSAGE, hint=NO_STEP_HINT)
+        for package in () if self.pool.obstacles else self.pool.index.packages:
+            if not any(is_in_packages(module, [package]) for module in self.pool.reached_modules):
+                hint = "name packages as they are imported; only Python code that runs after a thread starts counts"
+                return NothingCheckedError(f"preempt names {package!r}, but no thread ran its code", hint=hint)
         return None
 
-    def run_first(self, prefix: Sequence[int], repatch: Callable[[], None]) -> tuple[SimulatedRunResult, bool]:
-        """Run the choices in `prefix`. Repeat the run if it imported modules, since those saw the real clock.
+    def replay(self, encoded: str, repatch: Callable[[], None]) -> BaseException | None:
+        """Run the schedules in `encoded`, and report the last one. The others only warm up the process."""
+        *warmups, schedule = map(parse_schedule, encoded.split("/"))
+        if schedule.preemptions and not warmups:
+            # The search never preempts in a cold process, where a cache miss can pass the same location.
+            warmups = [UNPERTURBED]
+        for warmup in warmups:
+            with suppress_output():
+                self.run_first(warmup, repatch)
+        result, _ = self.run_first(schedule, repatch)
+        if result.choices.has_obsolete_preemption:
+            hint = f"run the test without {REPLAY_VAR} to get a new replay command"
+            raise UsageError(f"{REPLAY_VAR}={encoded} has a preemption in the format of an earlier release", hint=hint)
+        missed = [preemption for preemption in schedule.preemptions if preemption not in result.choices.preemptions]
+        if missed and result.failure is None:
+            message = f"the replay never reached {format_schedule(Schedule((), missed))}, so its pass proves nothing"
+            return NothingCheckedError(message, hint=f"if the code has changed, run the test without {REPLAY_VAR}")
+        return self.report_failure(result, describe_trigger(result.choices.descriptions, f"from {REPLAY_VAR}"))
+
+    def run_random(self, seed: str) -> SimulatedRunResult:
+        preemptions, has_delays = self.pool.draw(seed)
+        return self.run(Schedule((), preemptions), seed if has_delays else None)
+
+    def run_first(self, schedule: Schedule, repatch: Callable[[], None]) -> tuple[SimulatedRunResult, bool]:
+        """Run `schedule`. Repeat the run if it imported modules, since those saw the real clock.
 
         Return the last result and a flag, which is False if the run was repeated after passing.
         """
         loaded = len(sys.modules)
-        result = self.run(prefix)
+        result = self.run(schedule)
         if len(sys.modules) == loaded or isinstance(result.failure, QuorateError):
             return result, True
         repatch()
-        return self.run(prefix), result.failure is not None
+        return self.run(schedule), result.failure is not None
 
     def run(
         self,
-        prefix: Sequence[int] = (),
+        schedule: Schedule = UNPERTURBED,
         seed: str | None = None,
         *,
         detector: UnorderedSetDetector | None = None,
@@ -141,15 +176,16 @@ class ScheduleSearch:
     ) -> SimulatedRunResult:
         """Run the test once under one schedule. `detector` is called at every choice point."""
         choices = ChoiceSequence(
-            prefix,
+            schedule.choices,
             seed,
             max_delay=self.max_delay,
             choice_points=self.choice_points,
-            preemption_points=self.preemption_points,
+            preemptions=schedule.preemptions,
+            pool=self.pool,
             on_choice=self.statistics.record_choice if detector is None and self.statistics is not None else detector,
         )
         monitor = None if self.dfa is None else RuntimeMonitor(self.dfa)
-        with self._check_steps(monitor) as raise_if_failed:
+        with self._check_steps(monitor) as raise_if_failed, self._defer_collection():
             try:
                 failure, callbacks = run(
                     self.scenario,
@@ -164,7 +200,7 @@ class ScheduleSearch:
             finally:
                 self.after_run()
         if self.statistics is not None:
-            self.statistics.end_run(choices.values)
+            self.statistics.end_run([*choices.values, *choices.preemptions])
         return SimulatedRunResult(failure, choices, monitor, callbacks)
 
     @contextmanager
@@ -177,6 +213,19 @@ class ScheduleSearch:
             listener.on_action = None if self.statistics is None else self.statistics.record_step
             yield listener.raise_if_failed
 
+    @contextmanager
+    def _defer_collection(self) -> Iterator[None]:
+        """Collect cyclic garbage only between runs, so that finalizers and weak references do not affect a run."""
+        was_enabled = gc.isenabled()
+        gc.disable()
+        try:
+            yield
+        finally:
+            if was_enabled:
+                if self.pool.reached_modules:
+                    gc.collect(1)
+                gc.enable()
+
     # -- failure analysis
 
     def explain_failure(self, result: SimulatedRunResult, origin: str, *, is_first: bool) -> BaseException | None:
@@ -184,16 +233,18 @@ class ScheduleSearch:
         if isinstance(result.failure, QuorateError):
             return self.report_failure(result, "")
         with suppress_output():
-            flakiness = "" if is_first else self.diagnose_flakiness((), None)
+            flakiness = "" if is_first else self.diagnose_flakiness(UNPERTURBED, None)
             result = result if flakiness else self.shrink_failure(result)
-            flakiness = flakiness or self.diagnose_flakiness(result.choices.values, result)
+            flakiness = flakiness or self.diagnose_flakiness(result.choices.schedule, result)
         if flakiness:
             return self.report_failure(result, f"{flakiness} ({origin})", self.test.seeded_command)
+        encoded = format_schedule(result.choices.schedule)
         if not isinstance(result.failure, NeverEnds):
             # Rerun with output enabled, so that pytest captures this run's prints and logs.
-            result = self.run(result.choices.values)
-        warmup = "" if is_first or self.matches_first_run() else f"{EMPTY_SCHEDULE}/"
-        command = shell.with_env_var(REPLAY_VAR, f"{warmup}{format_schedule(result.choices.values)}", self.test.command)
+            rerun = self.run(parse_schedule(encoded))
+            result = rerun if rerun.fails_like(result) else result
+        needs_warmup = not (is_first or result.choices.preemptions or self.matches_first_run())
+        command = shell.with_env_var(REPLAY_VAR, f"{EMPTY_SCHEDULE}/" * needs_warmup + encoded, self.test.command)
         return self.report_failure(result, describe_trigger(result.choices.descriptions, origin), command)
 
     def matches_first_run(self) -> bool:
@@ -206,40 +257,45 @@ class ScheduleSearch:
         """Return the run's failure with its report attached, or None if the run passed."""
         if result.failure is None:
             return None
-        command = command or shell.with_env_var(REPLAY_VAR, format_schedule(result.choices.values), self.test.command)
+        command = command or shell.with_env_var(REPLAY_VAR, format_schedule(result.choices.schedule), self.test.command)
+        if trigger and self.pool.preempted_modules:
+            trigger += f"\nThreads were preempted in: {describe_modules(self.pool.preempted_modules)}"
         return annotate_failure(result.failure, result.monitor, trigger, command, self.test)
 
     def shrink_failure(self, result: SimulatedRunResult) -> SimulatedRunResult:
         """Return a run that fails in the same way with as few perturbations as the shrinker can find."""
         tries, callbacks, budget = 0, 0, _replay_budget(result)
 
-        def fails(choices: list[int]) -> bool:
+        def fails(schedule: Schedule) -> bool:
             nonlocal tries, callbacks
             if tries == MAX_SHRINK_RUNS or callbacks > 2 * MAX_CALLBACKS:
                 return False
-            attempt = self.run(choices, callback_budget=budget)
+            attempt = self.run(schedule, callback_budget=budget)
             tries, callbacks = tries + 1, callbacks + attempt.callbacks
             return attempt.fails_like(result)
 
-        minimal = shrink(result.choices.values, fails)
+        schedule = result.choices.schedule
+        if schedule.preemptions:
+            schedule = next(filter(fails, single_perturbations(schedule, len(result.choices.values))), schedule)
+        minimal = shrink(schedule, fails)
         # Confirm with the full callback budget, under which the run may terminate after all.
-        confirmed = result if minimal == strip_trailing_zeros(result.choices.values) else self.run(minimal)
+        confirmed = result if minimal == result.choices.schedule else self.run(minimal)
         return confirmed if confirmed.fails_like(result) else result
 
-    def diagnose_flakiness(self, choices: Sequence[int], original: SimulatedRunResult | None) -> str:
-        """Replay `choices` and explain any outcome that differs from `original` (None for a pass), or return ""."""
+    def diagnose_flakiness(self, schedule: Schedule, original: SimulatedRunResult | None) -> str:
+        """Replay `schedule` and explain any outcome that differs from `original` (None for a pass), or return ""."""
         replays, callbacks, padding = list[SimulatedRunResult](), 0, list[object]()
         while len(replays) < MAX_REPLAYS and callbacks <= MAX_CALLBACKS:
             # Shift the heap, so that each replay's objects get different addresses.
             padding += [object() for _ in range(7 * len(replays))]
-            replays.append(self.run(choices, callback_budget=_replay_budget(original)))
+            replays.append(self.run(schedule, callback_budget=_replay_budget(original)))
             callbacks += replays[-1].callbacks
         expected = None if original is None else type(original.failure)
         deviating = [end for end in replays if (None if end.failure is None else type(end.failure)) is not expected]
         if not deviating:
             return ""
         sets, snapshot = UnorderedSetDetector(), snapshot_globals()
-        for end in [*replays, self.run(choices, detector=sets), *([] if original is None else [original])]:
+        for end in [*replays, self.run(schedule, detector=sets), *([] if original is None else [original])]:
             sets.scan_traceback(end.failure)
         changed = changed_globals(snapshot, snapshot_globals())
         if changed and (len(deviating) == len(replays) or not sets.names):

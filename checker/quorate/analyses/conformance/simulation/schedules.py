@@ -11,6 +11,7 @@ from typing import Any, overload
 from quorate.analyses.conformance.adapter import Adapter, require_adapter_class
 from quorate.analyses.conformance.simulation.choice_sequence import DELAYS
 from quorate.analyses.conformance.simulation.environment import simulated_environment
+from quorate.analyses.conformance.simulation.failure_report import describe_modules
 from quorate.analyses.conformance.simulation.fixtures import SCHEDULES_TEST_ATTR, bind_fixtures, isolate_monkeypatch
 from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAULTS
 from quorate.analyses.conformance.simulation.pytest_context import RunningTest
@@ -18,7 +19,9 @@ from quorate.analyses.conformance.simulation.schedule_search import ScheduleSear
 from quorate.analyses.conformance.simulation.sqlite_snapshots import snapshot_databases
 from quorate.analyses.conformance.simulation.threads.existing_locks import patch_existing_locks
 from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT
+from quorate.analyses.conformance.simulation.threads.switch_points import NEVER_PREEMPTED, is_in_packages
 from quorate.analyses.conformance.simulation.unsupported_apis import install_audit_hook
+from quorate.analyses.conformance.simulation.watchdog import Watchdog
 from quorate.data.errors import UsageError, did_you_mean, join_names
 
 REQUEST = "request"
@@ -39,6 +42,7 @@ def schedules(  # type: ignore[overload-overlap]
     longest: float = ...,
     within: float = ...,
     faults: Collection[str] = ...,
+    preempt: Collection[str] = ...,
 ) -> Callable[[Scenario], Callable[..., None]]: ...
 @overload
 def schedules(adapter: Scenario) -> Callable[..., None]: ...
@@ -50,6 +54,7 @@ def schedules(
     longest: float = DELAYS[-1],
     within: float = TIME_LIMIT,
     faults: Collection[str] = (),
+    preempt: Collection[str] = (),
 ) -> Callable[..., Any]:
     """Turn a coroutine function, or a function that uses threads, into a deterministic simulation test.
 
@@ -70,6 +75,9 @@ def schedules(
     `longest` is the maximum injected delay, and `within` is the time limit of a run, both in virtual seconds. `faults`
     enables "loss", "duplication", "reordering" and "disconnection" for messages, and "crash" for a `Machine`.
 
+    Threads are preempted in your code and in installed packages. `preempt` limits that to the named packages or
+    modules, which may also belong to the standard library.
+
     The test raises `NotAsTheModel` for a step that the model forbids, `NeverEnds` for a run that does not terminate,
     and NothingCheckedError if it has a model and no run reports a step. Exceptions from the code also fail it.
     """
@@ -82,6 +90,8 @@ def schedules(
         if fault not in SUPPORTED_FAULTS:
             hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"choose from {join_names(SUPPORTED_FAULTS)}"
             raise UsageError(f"unknown fault {fault!r}", hint=hint)
+    packages = [preempt] if isinstance(preempt, str) else list(preempt)
+    _check_packages(packages)
     if runs < 1:
         raise UsageError(f"runs={runs} checks nothing", hint="set runs to at least 1")
 
@@ -94,11 +104,18 @@ def schedules(
             fixtures, undo_patches = isolate_monkeypatch(fixtures)
             bound = bind_fixtures(scenario, fixtures, deferred) if deferred else functools.partial(scenario, **fixtures)
             program = functools.partial(bound, *args)
-            search = ScheduleSearch(adapter_class, program, context, longest, within, faults, after_run=undo_patches)
+            watchdog = Watchdog()
+
+            def after_run() -> None:
+                undo_patches()
+                watchdog.raise_if_timed_out()
+
+            search = ScheduleSearch(adapter_class, program, context, longest, within, faults, after_run, packages)
             install_audit_hook()
             # A run can be aborted at any point, which leaves connections open.
             ignore_leaks = warnings.catch_warnings(action="ignore", category=ResourceWarning)
             with (
+                watchdog.watch(),
                 ignore_leaks,
                 patch_existing_locks(),
                 snapshot_databases(),
@@ -107,6 +124,9 @@ def schedules(
                 failure = search.find_failure(runs, context.seed_override or seed, repatch)
             if failure is not None:
                 raise failure
+            for obstacle in sorted(search.pool.obstacles):
+                warnings.warn(f"@schedules could not preempt threads: {obstacle}", RuntimeWarning, stacklevel=2)
+            context.report_preempted(describe_modules(search.pool.preempted_modules))
             if search.dfa is not None:
                 statistics = None if search.statistics is None else search.statistics.to_data(search.dfa)
                 context.report(search.dfa.unused_actions, statistics)
@@ -120,3 +140,12 @@ def schedules(
         return test
 
     return decorate if bare_test is None else decorate(bare_test)
+
+
+def _check_packages(packages: Collection[object]) -> None:
+    for package in packages:
+        if not isinstance(package, str):
+            raise UsageError(f"preempt expects names, not {package!r}", hint='write preempt=["cachetools"]')
+        if is_in_packages(package, NEVER_PREEMPTED):
+            hint = "the simulation itself relies on that package; name the code that uses it"
+            raise UsageError(f"threads cannot be preempted in {package}", hint=hint)

@@ -8,7 +8,7 @@ import logging
 import threading
 from _thread import start_new_thread
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from contextvars import Context
 from typing import Any
 
@@ -43,6 +43,8 @@ def schedule_threads(
     ThreadScheduler.current = scheduler = ThreadScheduler(clock, choices, time_limit)
     clock.on_sleep = scheduler.sleep
     try:
+        if choices.pool.has_busy_wait:
+            start_tracing(scheduler)
         yield scheduler
     finally:
         try:
@@ -50,11 +52,19 @@ def schedule_threads(
                 _shut_down_threads(scheduler)
         finally:
             ThreadScheduler.current = clock.on_sleep = None
+            if scheduler.tracer is not None:
+                scheduler.tracer.stop()
+                scheduler.tracer = None
+
+
+def start_tracing(scheduler: ThreadScheduler) -> None:
+    """Trace the rest of the run. A run without threads is not traced unless it spins, because tracing is slow."""
+    if scheduler.tracer is None:
+        scheduler.tracer = PreemptionInjector(scheduler)
 
 
 def _shut_down_threads(scheduler: ThreadScheduler) -> None:
     """Terminate the remaining threads and reset their pools, so that the next run starts without any."""
-    scheduler.on_shutdown()
     pools = [TemporaryPoolShutdown(pool) for pool in scheduler.pools]
     try:
         with suppress(NeverEnds), _suppress_logging():
@@ -76,6 +86,18 @@ def _suppress_logging() -> Iterator[None]:
         logging.disable(previous)
 
 
+@contextmanager
+def _traced(scheduler: ThreadScheduler) -> Iterator[None]:
+    """Trace a new thread. For a `Thread`, enter this block after `threading.settrace` has taken effect."""
+    tracer = scheduler.tracer
+    assert tracer is not None
+    tracer.trace_this_thread()
+    try:
+        yield
+    finally:
+        tracer.leave_this_thread()
+
+
 def _start_simulated_thread(
     scheduler: ThreadScheduler, function: Callable[..., Any], args: Any, kwargs: Mapping[str, Any]
 ) -> SimThread:
@@ -88,7 +110,8 @@ def _start_simulated_thread(
         simulated.gate.acquire()
         CONTEXT_LISTENER.set(listener)
         try:
-            function(*args, **kwargs)
+            with nullcontext() if isinstance(thread, threading.Thread) else _traced(scheduler):
+                function(*args, **kwargs)
         except SystemExit:
             pass
         finally:
@@ -100,7 +123,8 @@ def _start_simulated_thread(
     if pool is not None and pool not in scheduler.pools:
         scheduler.pools.append(pool)
     if not scheduler.started_count:
-        scheduler.on_shutdown = PreemptionInjector(scheduler).stop
+        scheduler.choices.skip_reserved_choices()
+        start_tracing(scheduler)
     if isinstance(thread, threading.Thread):
         original_run = thread.run
 
@@ -111,7 +135,8 @@ def _start_simulated_thread(
                 # Let the parent thread continue first.
                 scheduler.sleep(0)
                 scheduler.maybe_delay(f"starting {simulated.name}")
-                original_run()
+                with _traced(scheduler):
+                    original_run()
             except BaseException as error:  # noqa: BLE001 - recorded as the test's failure
                 # Ignore errors caused by shutting the thread down.
                 if not simulated.exit_requests and not isinstance(error, SystemExit):

@@ -1,104 +1,137 @@
-"""Preemption of running threads at calls and loop back edges, where Python may release the GIL.
+"""Preemption of running threads at the switch points that a schedule names.
 
-Only points in user code count. A run has thousands, and a schedule preempts at a few, which is enough for most bugs
-(Burckhardt et al., A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010).
+A point is identified by its location, its thread, and the number of times that this thread has reached the location.
+Passing a point has no other effect, so code that runs only in some runs, such as the filling of a cache, does not shift
+the other points.
 """
 
 from __future__ import annotations
 
 import sys
-import threading
-from collections.abc import Callable
+import weakref
+from _thread import get_ident
 from types import CodeType, FrameType
-from typing import Any
 
-from quorate.analyses.conformance.simulation.deadlock_report import is_user_code, user_location
-from quorate.analyses.conformance.simulation.threads.scheduler import MAX_PREEMPTION_DELAY, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.busy_loops import LoopTimer
+from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY
+from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.switch_points import CodePoints, SwitchPoint
+from quorate.analyses.conformance.simulation.threads.tracing import Tracer, is_displaced, stack
 
-MAX_PREEMPTIONS = 2
-MAX_POINT = 999_999
-SECONDS_PER_POINT = 1e-6
-"""The virtual time that passes between two consecutive preemption points."""
+ATOMIC_FUNCTIONS = ("__del__", "_find_and_load")
+"""Finalizers and imports. They depend on earlier runs, so nothing that they call counts as a switch point."""
+WEAKREF_FINALIZER = weakref.finalize.__call__.__code__
+
+
+def is_atomic(code: CodeType) -> bool:
+    return code.co_name in ATOMIC_FUNCTIONS or code is WEAKREF_FINALIZER
+
+
+class _ThreadProgress:
+    """The switch points that one thread has passed."""
+
+    def __init__(self, scheduler: ThreadScheduler, thread: SimThread) -> None:
+        self.thread, self.loops = thread, LoopTimer(scheduler, thread)
+        self.occurrences: dict[str, int] = {}
+        self.last_offsets: dict[int, int] = {}
+        """The last watched instruction of each frame, by the frame's identity."""
+        self.returned_from = ""
+        self.may_be_atomic = True
 
 
 class PreemptionInjector:
-    """An injector of thread switches at chosen calls and loop back edges, counted only while another thread can run."""
+    """The listener that preempts the threads of one run and adds the points that they reach to the test's pool."""
 
     def __init__(self, scheduler: ThreadScheduler) -> None:
-        choices = scheduler.choices
-        points = [choices.choose(MAX_POINT, lambda _: "", choices.preemption_points) for _ in range(MAX_PREEMPTIONS)]
-        self._scheduler, self._choices, self._points, self._last_point = scheduler, choices, set(points), max(points)
-        self._is_calibrating, self._count = not choices.preemption_points, 0
-        instrument = _instrument_with_profiler if sys.version_info < (3, 12) else _instrument_with_monitoring
-        self.stop = instrument(self.on_point) if self._last_point or self._is_calibrating else lambda: None
+        self._scheduler, self._pool, self.index = scheduler, scheduler.choices.pool, scheduler.choices.pool.index
+        self._progress: dict[int, _ThreadProgress] = {}
+        self._tracer = Tracer(self)
+        self.trace_this_thread()
 
-    def on_point(self, frame: FrameType | None) -> None:
-        """Count a preemption point, and switch threads if the point was chosen or another thread is due."""
+    def trace_this_thread(self) -> None:
+        self._progress[get_ident()] = _ThreadProgress(self._scheduler, self._scheduler.threads[get_ident()])
+        self._tracer.trace_this_thread()
+
+    def leave_this_thread(self) -> None:
+        """Stop counting for the calling thread, and record if its tracer was removed."""
+        progress = self._progress.pop(get_ident(), None)
+        if progress is None:
+            return
+        if progress.loops.has_spun and not self._scheduler.started_count:
+            self._pool.has_busy_wait = True
+        if is_displaced() and not progress.thread.exit_requests and self._scheduler.hang_error is None:
+            self.on_obstacle("a debugger or the code under test called sys.settrace")
+
+    def stop(self) -> None:
+        self.leave_this_thread()
+        self._progress.clear()
+        self._tracer.stop()
+
+    def on_obstacle(self, reason: str) -> None:
+        self._pool.obstacles.add(reason)
+
+    def needs_entries(self, code: CodeType) -> bool:
+        return is_atomic(code)
+
+    def on_entry(self, frame: FrameType) -> CodePoints | None:
+        points, progress = self.index.lookup(frame), self._progress.get(get_ident())
+        if progress is not None:
+            if is_atomic(frame.f_code):
+                progress.may_be_atomic = True
+            elif points is not None:
+                progress.last_offsets.pop(id(frame), None)
+                if (point := points.entries.get(frame.f_lasti)) is not None:
+                    self._on_point(frame, point, progress)
+        return points
+
+    def on_instruction(self, frame: FrameType, points: CodePoints, offset: int) -> None:
+        progress = self._progress.get(get_ident())
+        if progress is None:
+            return
+        previous, progress.last_offsets[id(frame)] = progress.last_offsets.get(id(frame)), offset
+        for point in points.watched[offset]:
+            if point.source is None or point.source == previous:
+                self._on_point(frame, point, progress)
+        progress.returned_from = points.code.co_name if offset in points.returns else ""
+
+    def _on_point(self, frame: FrameType, point: SwitchPoint, progress: _ThreadProgress) -> None:
         scheduler = self._scheduler
-        if scheduler.atomic_depth or scheduler.is_ending or not scheduler.has_sleepers or scheduler.caller() is None:
+        if scheduler.atomic_depth:
             return
-        self._count += 1
-        self._choices.preemption_points += self._is_calibrating
-        scheduler.clock.now += SECONDS_PER_POINT
-        if self._count in self._points:
-            self._choices.descriptions.append(f"{user_location(frame)} is preempted for {MAX_PREEMPTION_DELAY:g} s")
-            scheduler.sleep(MAX_PREEMPTION_DELAY)
-        elif scheduler.has_due_thread:
-            scheduler.sleep(0)
-        if self._count >= self._last_point and not self._is_calibrating:
-            self.stop()
+        if progress.may_be_atomic:
+            progress.may_be_atomic = any(is_atomic(caller.f_code) for caller in stack(frame))
+            if progress.may_be_atomic:
+                return
+        switches = scheduler.switches
+        try:
+            if scheduler.started_count and not scheduler.is_ending:
+                self._count_and_preempt(point, progress)
+            if point.loop is not None:
+                progress.loops.on_iteration(frame, point)
+        finally:
+            if switches != scheduler.switches:
+                _refresh_locals(frame, point)
+
+    def _count_and_preempt(self, point: SwitchPoint, progress: _ThreadProgress) -> None:
+        scheduler, pool, number = self._scheduler, self._pool, progress.thread.number
+        occurrence = progress.occurrences[point.location] = progress.occurrences.get(point.location, 0) + 1
+        if occurrence == 1:
+            pool.reached_modules.add(point.module)
+        # CPython keeps the GIL when a Python function returns directly to its Python caller.
+        keeps_gil = point.callee == progress.returned_from
+        if not keeps_gil and scheduler.next_wakeup() <= scheduler.clock.now + MAX_PREEMPTION_DELAY:
+            pool.add(point, number, occurrence)
+        seconds = scheduler.choices.choose_preemption(number, point, occurrence)
+        if seconds:
+            pool.preempted_modules.add(point.module)
+            scheduler.sleep(seconds)
 
 
-def _instrument_with_monitoring(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """Use `sys.monitoring` to report each preemption point in user code. Return a function that stops reporting."""
-    monitoring: Any = sys.monitoring  # type: ignore[attr-defined]
-    events, tool_id = monitoring.events, next((tool for tool in (4, 3) if monitoring.get_tool(tool) is None), None)
-    if tool_id is None:
-        return lambda: None
+def _refresh_locals(frame: FrameType, point: SwitchPoint) -> None:
+    """Update the snapshot in `f_locals`, if there may be one, after other threads have run.
 
-    def on_call(code: CodeType, *_: Any) -> Any:
-        if not is_user_code(code):
-            return monitoring.DISABLE
-        return on_point(sys._getframe(1))
-
-    def on_jump(code: CodeType, source: int, target: int) -> Any:
-        # Only backward jumps, which start a loop iteration, are preemption points.
-        return on_call(code) if target < source else monitoring.DISABLE
-
-    monitoring.use_tool_id(tool_id, "quorate")
-    monitoring.register_callback(tool_id, events.CALL, on_call)
-    monitoring.register_callback(tool_id, events.JUMP, on_jump)
-    monitoring.set_events(tool_id, events.CALL | events.JUMP)
-
-    def stop() -> None:
-        if monitoring.get_tool(tool_id) == "quorate":
-            monitoring.set_events(tool_id, 0)
-            monitoring.free_tool_id(tool_id)
-
-    return stop
-
-
-def _instrument_with_profiler(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """Instrument calls with a per-thread profile function, because Python 3.11 lacks `sys.monitoring`."""
-    is_active = True
-
-    def on_event(frame: FrameType, event: str, _: Any) -> None:
-        if not is_active:
-            sys.setprofile(None)
-            return
-        caller = frame if event == "c_call" else frame.f_back if event == "call" else None
-        if caller is not None and is_user_code(caller.f_code):
-            on_point(caller)
-
-    def stop() -> None:
-        nonlocal is_active
-        is_active = False
-        if sys.getprofile() is on_event:
-            sys.setprofile(None)
-        if threading.getprofile() is on_event:
-            threading.setprofile(None)
-
-    if sys.getprofile() is None:
-        sys.setprofile(on_event)
-        threading.setprofile(on_event)
-    return stop
+    Python 3.11 writes that snapshot back when a trace function returns, which would undo their assignments to closure
+    variables.
+    """
+    if sys.version_info < (3, 12) and (point.loop == "while" or {"locals", "vars"} & set(frame.f_code.co_names)):
+        _ = frame.f_locals

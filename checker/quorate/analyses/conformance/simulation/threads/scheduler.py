@@ -8,15 +8,17 @@ from __future__ import annotations
 
 import heapq
 import itertools
+import math
 from _thread import allocate_lock, get_ident
 from asyncio import AbstractEventLoop
 from collections.abc import Callable
 from concurrent.futures import Executor
-from typing import ClassVar, NoReturn
+from typing import ClassVar, NoReturn, Protocol
 
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
-from quorate.analyses.conformance.simulation.deadlock_report import describe_waits
+from quorate.analyses.conformance.simulation.deadlock_report import BusyLoop, describe_waits
+from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.data.errors import UsageError
 
 MAX_SWITCHES = 100_000
@@ -29,8 +31,6 @@ MAX_EXIT_REQUESTS = 50
 """The limit on attempts to end a thread with SystemExit before it is abandoned."""
 MIN_LATENCY = 1e-4
 """The minimum duration of a simulated operation, such as starting a thread, in seconds."""
-MAX_PREEMPTION_DELAY = 0.1
-"""The longest time that a runnable thread is descheduled, in seconds. This is realistic for a busy machine."""
 
 
 class NeverEnds(AssertionError):  # noqa: N818 - the name reads as a test verdict
@@ -43,16 +43,38 @@ class NeverEnds(AssertionError):  # noqa: N818 - the name reads as a test verdic
 class SimThread:
     """The scheduler's record of one thread. The thread blocks on `gate` until it is scheduled."""
 
-    __slots__ = ("exit_requests", "gate", "ident", "name", "release_joiners", "waits_for", "wakeup_epoch")
+    __slots__ = (
+        "blocks",
+        "exit_requests",
+        "gate",
+        "ident",
+        "name",
+        "number",
+        "release_joiners",
+        "waits_for",
+        "wakeup_epoch",
+    )
 
     def __init__(self, name: str, ident: int = 0) -> None:
         self.name, self.ident = name, ident
         self.gate = allocate_lock()
         self.gate.acquire()
         self.wakeup_epoch = self.exit_requests = 0
+        self.number = 0
+        """The position in the order of starts, or 0 for the test's own thread."""
+        self.blocks = 0
+        """The number of waits for a lock or another resource."""
         self.waits_for: object = None
         self.release_joiners: Callable[[], None] = lambda: None
         """The callback that unblocks the threads that are joining this one."""
+
+
+class RunTracer(Protocol):
+    """The tracing of a run's threads, which preempts them and times their loops."""
+
+    def trace_this_thread(self) -> None: ...
+    def leave_this_thread(self) -> None: ...
+    def stop(self) -> None: ...
 
 
 class ThreadScheduler:
@@ -65,13 +87,15 @@ class ThreadScheduler:
         self.main = SimThread("the test", get_ident())
         self.threads = {self.main.ident: self.main}
         self.switches, self.started_count = 0, 0
+        self.endless_iterations = 0
+        """The length of the loop that ended the run, if any. It limits how often the run is repeated."""
         self.is_ending = self.is_abandoned = False
         self.atomic_depth = 0
         """The nesting depth of `NO_PREEMPTION` blocks. Threads are not preempted while it is positive."""
         self.usage_error: UsageError | None = None
         self.hang_error: NeverEnds | None = None
         self.thread_errors: list[BaseException] = []
-        self.on_shutdown: Callable[[], None] = lambda: None
+        self.tracer: RunTracer | None = None
         self.new_loop: Callable[[], AbstractEventLoop]
         self.pools: list[Executor] = []
         """The executors that started threads during this run."""
@@ -97,10 +121,28 @@ class ThreadScheduler:
         if self.usage_error or self.hang_error:
             raise self.usage_error or self.hang_error  # type: ignore[misc]
 
-    @property
-    def has_sleepers(self) -> bool:
-        """True if another thread is waiting only for time to pass."""
-        return bool(self._wakeups)
+    def next_wakeup(self, *, except_busy: bool = False) -> float:
+        """Return the time at which the next thread becomes runnable, optionally ignoring threads in busy loops."""
+        wakeups = self._wakeups
+        while wakeups and wakeups[0][3] != wakeups[0][2].wakeup_epoch:
+            heapq.heappop(wakeups)
+        if except_busy:
+            wakeups = sorted(
+                entry
+                for entry in wakeups
+                if entry[3] == entry[2].wakeup_epoch and not isinstance(entry[2].waits_for, BusyLoop)
+            )
+        return wakeups[0][0] if wakeups else math.inf
+
+    def fail_as_endless(self, iterations: int, loop: BusyLoop) -> None:
+        """End the run because the calling thread does not leave `loop`."""
+        self.threads[get_ident()].waits_for, self.endless_iterations = loop, iterations
+        reason = f"still running after {iterations:,} iterations"
+        self._record_hang(reason)
+        if get_ident() == self.main.ident:
+            raise self.hang_error or NeverEnds(reason)
+        self.wake(self.main)
+        self.wait(None, loop)
 
     # -- switching threads
 
@@ -118,6 +160,7 @@ class ThreadScheduler:
                 raise NeverEnds("deadlock")
             self.clock.now = max(self.clock.now, until)
             return
+        caller.blocks += resource is not None
         caller.waits_for, caller.wakeup_epoch = resource, caller.wakeup_epoch + 1
         if until is not None:
             heapq.heappush(self._wakeups, (until, next(self._tiebreakers), caller, caller.wakeup_epoch))
@@ -189,7 +232,7 @@ class ThreadScheduler:
     # -- thread start and exit
 
     def add_thread(self, thread: SimThread) -> None:
-        self.started_count += 1
+        thread.number = self.started_count = self.started_count + 1
         self.threads[thread.ident] = thread
         self.clock.thread_ids.add(thread.ident)
         self.wake(thread, MIN_LATENCY)

@@ -1,0 +1,142 @@
+"""The places in bytecode where CPython can release the GIL: function entries, calls, their returns, backward jumps.
+
+The start of every call counts, because a C function may release the GIL before it has any effect.
+"""
+
+from __future__ import annotations
+
+import dis
+import re
+import sysconfig
+from collections import Counter
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import NamedTuple
+
+STDLIB_DIRS = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib")})
+NEVER_PREEMPTED = (
+    *("threading", "queue", "concurrent", "asyncio", "importlib", "_frozen_importlib"),
+    *("quorate", "quorate_reports", "pytest", "_pytest", "pluggy"),
+)
+"""The packages that implement synchronization, imports and the test run itself."""
+TEST_TOOLS = re.compile(
+    r"_?(pytest_\w+|hypothesis\w*|xdist|execnet|coverage|time_machine|freezegun|debugpy|pydev\w*|distutils_hack)"
+)
+"""The packages that, like the standard library, are preempted only if a test names them."""
+CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX")
+RETURNS = ("RETURN_VALUE", "RETURN_CONST")
+RESUME_KIND_MASK, RESUME_AFTER_YIELD = 3, 1
+"""The argument of RESUME. Resuming after `await` or `yield from` has a higher value and keeps the GIL."""
+
+
+class SwitchPoint(NamedTuple):
+    """One place where a thread can be preempted."""
+
+    location: str
+    """The identifier in replay strings: file name, line, and position among the points of that line."""
+    label: str
+    module: str
+    source: int | None = None
+    """The offset of the instruction that must precede the point, if other paths also lead there."""
+    callee: str | None = None
+    """For the return from a call, the name that was called."""
+    loop: str | None = None
+    """For a backward jump, "for" or "while"."""
+
+
+@dataclass
+class CodePoints:
+    """The switch points of one code object, by bytecode offset."""
+
+    code: CodeType
+    entries: dict[int, SwitchPoint] = field(default_factory=dict)
+    watched: dict[int, list[SwitchPoint]] = field(default_factory=dict)
+    """The instructions that the tracer must report, with the points that directly precede each."""
+    returns: set[int] = field(default_factory=set)
+
+
+class CodeIndex:
+    """A cache of the switch points of the code that a test can preempt. `packages` are those that the test names."""
+
+    def __init__(self, packages: Collection[str] = ()) -> None:
+        self.packages = packages
+        # Keyed by identity, because code objects from different files can be equal.
+        self._points: dict[int, tuple[CodeType, CodePoints | None]] = {}
+        self._selected: dict[tuple[str, str], bool] = {}
+
+    def lookup(self, frame: FrameType) -> CodePoints | None:
+        """Return the switch points of the frame's code, or None if that code is never preempted."""
+        code = frame.f_code
+        entry = self._points.get(id(code))
+        if entry is None:
+            key = code.co_filename, str(frame.f_globals.get("__name__") or Path(code.co_filename).stem)
+            if key not in self._selected:
+                self._selected[key] = self._is_selected(*key)
+            entry = self._points[id(code)] = code, find_switch_points(code, key[1]) if self._selected[key] else None
+        return entry[1]
+
+    def _is_selected(self, file: str, module: str) -> bool:
+        if is_in_packages(module, NEVER_PREEMPTED):
+            return False
+        if is_in_packages(module, self.packages):
+            return True
+        if file.startswith("<"):
+            return module == "__main__"
+        path = Path(file).resolve()
+        is_stdlib = str(path).startswith(STDLIB_DIRS) and not {"site-packages", "dist-packages"} & set(path.parts)
+        return not is_stdlib and not TEST_TOOLS.fullmatch(module.partition(".")[0])
+
+
+def is_in_packages(module: str, packages: Collection[str]) -> bool:
+    return any(f"{module}.".startswith(f"{package}.") for package in packages)
+
+
+def find_switch_points(code: CodeType, module: str) -> CodePoints:
+    path, points, per_line = Path(code.co_filename), CodePoints(code), Counter[int]()
+    file = re.sub(r"[^\w.-]", "_", path.parent.name if path.name == "__init__.py" else path.name, flags=re.ASCII)
+    instructions = list(_without_prefixes(code))
+    opnames = {instruction.offset: instruction.opname for instruction in instructions}
+    jump_targets = set(dis.findlabels(code.co_code))
+    loaded_names: dict[object, str] = {}
+
+    def new_point(instruction: dis.Instruction) -> SwitchPoint:
+        line = (instruction.positions and instruction.positions.lineno) or code.co_firstlineno
+        per_line[line] += 1
+        return SwitchPoint(f"{file}:{line}.{per_line[line]}", f"{code.co_name}, {path.name}:{line}", module)
+
+    for instruction, following in zip(instructions, [*instructions[1:], instructions[-1]], strict=True):
+        name, offset, positions = instruction.opname, instruction.offset, instruction.positions
+        # A call starts at the same source position as the expression that it calls.
+        start = positions and (positions.lineno, positions.col_offset)
+        if name.startswith("LOAD_") and isinstance(instruction.argval, str):
+            loaded_names[start] = instruction.argval
+        elif name == "RESUME" and (instruction.arg or 0) & RESUME_KIND_MASK <= RESUME_AFTER_YIELD:
+            points.entries[offset] = new_point(instruction)
+        elif name in RETURNS:
+            points.returns.add(offset)
+            points.watched.setdefault(offset, [])
+        elif name in CALLS:
+            points.watched.setdefault(offset, []).append(new_point(instruction))
+            source = offset if following.offset in jump_targets else None
+            point = new_point(instruction)._replace(source=source, callee=loaded_names.pop(start, None))
+            points.watched.setdefault(following.offset, []).append(point)
+        elif "JUMP_BACKWARD" in name and not name.endswith("NO_INTERRUPT"):
+            loop = "for" if opnames[instruction.argval] == "FOR_ITER" else "while"
+            points.watched.setdefault(offset, [])
+            # Watch the next instruction too, to notice a conditional jump that is not taken.
+            points.watched.setdefault(following.offset, [])
+            point = new_point(instruction)._replace(source=offset, loop=loop)
+            points.watched.setdefault(instruction.argval, []).append(point)
+    return points
+
+
+def _without_prefixes(code: CodeType) -> Iterator[dis.Instruction]:
+    """Yield the instructions, each at the offset of its EXTENDED_ARG prefix, which is where tracers report it."""
+    start = None
+    for instruction in dis.get_instructions(code):
+        start = instruction.offset if start is None else start
+        if instruction.opname != "EXTENDED_ARG":
+            yield instruction._replace(offset=start)
+            start = None
