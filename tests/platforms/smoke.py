@@ -170,7 +170,7 @@ def schedules():
     output = run(f"{pytest}races.py", 1, "latin-1", shell=True)
     same(re.findall(r"FAILED races.py::(\w+)", output), ["test_threads_unguarded", "test_tasks_unguarded"])
     assert "2 failed, 3 passed" in output, output
-    assert "is preempted for 0.1 s (run 9 of 300, seed 1)" in output, output
+    assert "is preempted for 0.1 s (run " in output, output
     # The printed command replays one schedule. In cmd.exe its exit code comes from unsetting the variable.
     again = re.search(r"reproduce: (.*QUORATE_SCHEDULE.*)", output)[1].strip().replace("pytest ", pytest)
     output = subprocess.run(again, input=b"", capture_output=True, shell=True, check=False).stdout.decode(

@@ -56,12 +56,13 @@ from shop import pay
 
 class Database:
     def __init__(self):
-        self.paid = set()
+        self.paid, self.lock = set(), threading.Lock()
 
     async def claim(self, order):
         await pause("the update")
-        is_first = order not in self.paid
-        self.paid.add(order)
+        with self.lock:
+            is_first = order not in self.paid
+            self.paid.add(order)
         await pause("its answer")
         return is_first
 

@@ -130,14 +130,16 @@ def shrink(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
 
 
 def single_perturbations(schedule: Schedule, choice_points: int) -> Iterator[Schedule]:
-    """Yield schedules with one perturbation that may replace `schedule`: a delay, or one of its preemptions.
+    """Yield schedules with one perturbation that may replace `schedule`: a delay, or a preemption at one of its points.
 
     Delays come first, because their replay commands survive most edits of the code.
     """
     for index in range(min(choice_points, MAX_SINGLE_DELAYS)):
         yield Schedule([*[0] * index, DELAYS.index(MAX_PREEMPTION_DELAY)])
+    threads = sorted({preemption.thread for preemption in schedule.preemptions})
     for preemption in schedule.preemptions:
-        yield Schedule((), (preemption._replace(seconds=MAX_PREEMPTION_DELAY),))
+        for thread in threads:
+            yield Schedule((), (Preemption(thread, preemption.location, preemption.occurrence),))
 
 
 def _drop_preemptions(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
