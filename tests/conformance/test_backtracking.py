@@ -229,6 +229,16 @@ def test_limit_is_inconclusive_and_names_the_line_and_the_open_operations(monkey
 
 
 @pytest.mark.slow
+def test_undecided_slice_never_passes_and_hides_no_violation_in_another(monkeypatch):
+    monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
+    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
+    log = [*overlapping([("put", {"v": v}) for v in range(20)], node="a"), get(41, 50, "a"), get(42, 51, "a")]
+    with pytest.raises(OverlapLimitError, match="line 41"):
+        validate_log(Counter(), [*log, get(43, 0, "b"), get(44, 0)])
+    assert validate_log(Counter(), [*log, get(43, 1, "b")], explain=True).event.line == 43
+
+
+@pytest.mark.slow
 def test_long_log_returns_to_tracking_every_state(monkeypatch):
     monkeypatch.setattr(backtracking, "FIRST_CHECKPOINT", 25)
     judge = RuntimeMonitor(MonitorAutomaton(Counter()), max_history=0)

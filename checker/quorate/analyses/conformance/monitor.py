@@ -150,7 +150,7 @@ class RuntimeMonitor:
         self._history: deque[tuple[Position, Event, int | None]] = deque(maxlen=max_history)
         self._slots: dict[int, int] = {}
         self.ids = IdBindings()
-        self.event_count = 0
+        self.event_count, self.has_backtracked = 0, False
         self.failure: ConformanceFailure | None = None
         self._dead_ends: Mapping[Hashable, PathNode] | None = None
         """A path to each state that was possible before the failure, if backtracking found the failure."""
@@ -235,7 +235,7 @@ class RuntimeMonitor:
 
     def _backtrack(self, position: Position, event: Event, slot: int | None) -> Position | None:
         """Return the position after an event by searching for one linearization, or None if there is none."""
-        dfa, path = self.dfa, Linearization.of(position)
+        dfa, path, self.has_backtracked = self.dfa, Linearization.of(position), True
         event = dfa.interpreter.interpret(event)
         after = path.extend(self._search, Observation(event, slot, path.calls, dfa.is_read_only(event, slot)))
         if after is None or self._history.maxlen != 0:

@@ -202,7 +202,9 @@ class CheckLogCommand:
 
     def _write_success(self, verdict: ConformingLog) -> None:
         self.page.line(("the log is a behavior of the model", GOOD), f": {pluralize(verdict.event_count, 'event')}")
-        if verdict.peak_states > 1:
+        if verdict.has_backtracked:
+            self.page.line("many steps overlap: at least one order of them fits the model")
+        elif verdict.peak_states > 1:
             counts = f"up to {verdict.peak_states:,} states are possible, {verdict.final_states:,} at the end"
             self.page.line(f"the log does not determine the state: {counts}")
         for name, s in self.stats.by_action.items():

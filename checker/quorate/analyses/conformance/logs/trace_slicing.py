@@ -10,6 +10,7 @@ from collections.abc import Callable, Hashable
 from contextlib import suppress
 from itertools import count
 
+from quorate.analyses.conformance.backtracking import OverlapLimitError
 from quorate.analyses.conformance.configurations import Position, as_config_set
 from quorate.analyses.conformance.event import ConformanceFailure, Event
 from quorate.analyses.conformance.monitor import RuntimeMonitor
@@ -30,6 +31,10 @@ class SliceGroup:
         self.merged_into: SliceGroup | None = None
 
 
+UNDECIDED = SliceGroup(None)
+"""The group of the slices that reached the limit on overlapping operations, and are no longer checked."""
+
+
 class SlicingMonitor:
     """A monitor that checks a log separately for each `LogEvent.node_id`, or as a whole if no event has one."""
 
@@ -41,6 +46,8 @@ class SlicingMonitor:
         self._groups = {monitor.position: self._default_group}
         self._group_of: dict[Hashable, SliceGroup] = {}
         self._slots: dict[Hashable, int] = {}
+        self.limit_error: OverlapLimitError | None = None
+        """The error of the first undecided slice. It is deferred, because another slice may still have a violation."""
 
     @property
     def node_count(self) -> int:
@@ -102,8 +109,17 @@ class SlicingMonitor:
         """Call `advance` with the monitor positioned at one node's slice, or at each group if `node` is None."""
         if node is not None:
             old_group = self._find_group(node)
+            if old_group is UNDECIDED:
+                return
             self.monitor.position = old_group.position
-            advance()
+            try:
+                advance()
+            except OverlapLimitError as error:
+                self.limit_error = self.limit_error or error.with_traceback(None)
+                if node in self._group_of:
+                    self._leave_group(old_group)
+                self._group_of[node] = UNDECIDED
+                return
             if self.failure is None:
                 stored = self._group_of.get(node)
                 if stored is None or self.monitor.position != old_group.position:

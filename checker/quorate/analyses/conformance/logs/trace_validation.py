@@ -29,13 +29,15 @@ EXPLANATION_WINDOW = 200
 @dataclass(frozen=True)
 class ConformingLog:
     """The result for a log that is a behavior of the model. `final_states` and `peak_states` count the states possible
-    at its end and at its most ambiguous point. `node_count` is the number of slices in a per-node check."""
+    at its end and at its most ambiguous point. `node_count` is the number of slices in a per-node check. Both state
+    counts are lower bounds if the monitor `has_backtracked`."""
 
     event_count: int
     final_states: int
     peak_states: int
     unused_actions: tuple[str, ...]
     node_count: int = 0
+    has_backtracked: bool = False
 
 
 LogVerdict: TypeAlias = ConformingLog | ConformanceFailure
@@ -58,8 +60,8 @@ def validate_log(
     `on_event` receives each accepted event and the number of states that are possible after it.
 
     Raises ParameterError for an event or hidden action that the model lacks, UsageError if too many states are
-    possible, NothingCheckedError if the log has no action or state, and KeyboardInterrupt once `interrupted` returns
-    True.
+    possible, OverlapLimitError if too many operations overlap, NothingCheckedError if the log has no action or state,
+    and KeyboardInterrupt once `interrupted` returns True.
     """
     dfa = MonitorAutomaton(model, hidden, start)
     monitor = SlicingMonitor(RuntimeMonitor(dfa, interrupted, max_history=0))
@@ -92,10 +94,13 @@ def validate_log(
             peak = state_count
         if dfa.should_compile:
             monitor.compile()
+    if monitor.limit_error is not None:
+        raise monitor.limit_error
     if not is_informative:
         hint = "make the adapter's observe return an action or a state for the relevant lines"
         raise NothingCheckedError("the log has no action or state to check", hint=hint)
-    return ConformingLog(monitor.event_count, monitor.config_count, peak, tuple(dfa.unused_actions), monitor.node_count)
+    unused, has_backtracked = tuple(dfa.unused_actions), monitor.monitor.has_backtracked
+    return ConformingLog(monitor.event_count, monitor.config_count, peak, unused, monitor.node_count, has_backtracked)
 
 
 def event_node_id(event: Event) -> Hashable:
