@@ -42,7 +42,7 @@ def _dataclasses(module: ModuleType) -> list[Any]:
 
 
 SECTIONS = {
-    "Model checking": _exports("check simulate bounded_check with_faults how_likely"),
+    "Model checking": _exports("check simulate bounded_check with_faults linearizable how_likely"),
     "Proofs": _exports("prove find_lemmas"),
     "Debugging and repair": _exports(
         "why explain_property rerun state_graph compare mend layout_report title milestone"

@@ -114,10 +114,11 @@ if TYPE_CHECKING:
     from quorate.language.database.declarations import transaction as transaction
     from quorate.language.display_hints import title as title
     from quorate.language.faults.injection import with_faults as with_faults
+    from quorate.language.linearizability import linearizable as linearizable
 else:
     # The modeling language and `check`. The other engines are omitted because `import *` would load them all.
     __all__ = [name for name, value in globals().items() if getattr(value, "__module__", "").startswith("quorate.")]
-    __all__ += ["check", "with_faults"]
+    __all__ += ["check", "linearizable", "with_faults"]
 
 
 def _can_compile_action(model: Model, action: Any) -> bool:

@@ -146,5 +146,5 @@ def test_short_guide_is_short_and_covers_the_basic_constructs(repository, quorat
         "violates",
         "with_faults",
     }
-    advanced |= {"and_", "not_", "or_", "refines"}
+    advanced |= {"and_", "not_", "or_", "refines", "linearizable"}
     assert {name for name in CONSTRUCTS if not re.search(rf"\b{name}\b", text)} == advanced

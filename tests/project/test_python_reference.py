@@ -17,7 +17,7 @@ RESULTS = [
 ]
 # The rest of `__all__` belongs to the language reference.
 PUBLIC = {name for name in dir(quorate) if not name.startswith("_") and name not in quorate.__all__}
-PUBLIC |= {"check", "with_faults"}
+PUBLIC |= {"check", "linearizable", "with_faults"}
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +40,7 @@ def test_return_types_are_documented(entries):
     returned = {name for function in functions for name in re.findall(r"[A-Z]\w+", function.__annotations__["return"])}
     foreign = {"Any", "Callable", "Iterator", "None", "RuleBasedStateMachine"}
     # The docstrings of the functions that return these describe all that a caller needs.
-    opaque = {"CompletedPause", "Model", "MonitoredRun", "Scenario"}
+    opaque = {"CompletedPause", "Model", "MonitoredRun", "Property", "Scenario"}
     assert returned - foreign - opaque - {*entries} == set()
 
 

@@ -174,6 +174,8 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
     }
     # Transactions inline the helpers that run SQL statements.
     used |= {name for base in classes if "_inlined" in vars(base) for name in vars(base)["_inlined"].values}
+    # A model need not use every operation of `linearizable`.
+    used |= getattr(type(model), "_linearizability_members", {}).keys()
     uncalled = [m for m in methods if m.__name__ not in used and getattr(type(model), m.__name__, None) is m]
     return sorted(uncalled, key=lambda method: method.__name__)
 

@@ -18,7 +18,7 @@ from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason, with_explanation
-from quorate.language.display_hints import hidden_variables
+from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
@@ -51,20 +51,22 @@ class Participants:
         assert step.state is not None
         received = next(iter(step.arguments.values())) if self._consumes_message(step.action) else None
         failure = self._fault_kind(step.action)
+        # Losing or duplicating a message happens in the network, not at a node.
+        in_network = failure in ("loss", "duplication")
+        node = None if in_network else self._acting_node(step, received) or self._sole_party(step)
+        chosen = {name: value for name, value in step.arguments.items() if received is None or value is not received}
         return StepData(
             step.action,
             {name: value_to_data(value) for name, value in step.arguments.items()},
             step.state.to_data(),
-            # Losing or duplicating a message happens in the network, not at a node.
-            node=None
-            if failure in ("loss", "duplication")
-            else self._acting_node(step, received) or self._sole_party(step),
+            node=node,
             received=None if received is None else value_to_data(received),
             sent=tuple(value_to_data(message) for message in step.sent),
             failure="duplication" if failure == "repeat" else failure,
             is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=step.title or step_labels(self._model).get(step.action, ""),
+            title=title_in_trace(step.title, node, step.action, chosen)
+            or step_labels(self._model).get(step.action, ""),
         )
 
     def trace(

@@ -16,7 +16,7 @@ from typing import Any, assert_never
 from quorate.data.errors import UsageError
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
-from quorate.language.display_hints import record_sql, record_title, title
+from quorate.language.display_hints import DISPLAY_FUNCTIONS
 from quorate.language.history.erasure import is_history_block
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
@@ -232,7 +232,7 @@ class _GuardBuilder:
         if callee is require and len(arguments) == 1:
             self.has_require = True
             return _emit_return_unless(arguments[0], False, node)
-        if any(callee is known for known in (within, title, record_title, record_sql)):
+        if any(callee is known for known in (within, *DISPLAY_FUNCTIONS)):
             # Bounds and display hints do not affect whether a step is enabled.
             return []
         helper = self.resolve_helper(call)
@@ -302,7 +302,7 @@ class _GuardBuilder:
             function = _unwrap_function(value)
             return function and _HelperCallee(function, None if isinstance(value, staticmethod) else receiver)
         value = self.eval_global(callee)
-        if any(value is known for known in (require, within, title, record_title, record_sql)):
+        if any(value is known for known in (require, within, *DISPLAY_FUNCTIONS)):
             return None
         function = _unwrap_function(value)
         if function is not None:

@@ -100,6 +100,12 @@ class Model:
         for name, hint in FORBIDDEN_METHODS.items():
             if name in vars(cls):
                 raise error_at(cls, "Q007", f"{cls.__name__} cannot override {name}", name, hint)
+        # User input, which `_property_list` validates later.
+        declared: Any = cls.properties
+        listed = declared if isinstance(declared, list | tuple) else [declared]
+        properties = [prop for prop in (*cls._declarations(Property).values(), *listed) if isinstance(prop, Property)]
+        for prop in properties:
+            prop._extend_model(cls, properties)
         if cls._has_database:
             # Imported lazily because most models have no database.
             from quorate.language.database.build import build_database

@@ -14,7 +14,7 @@ from quorate.language.loading.finder import installed_model_location, resolve_mo
 PARAM_TYPES = {"Param", "Bound"}
 PROPERTY_KINDS = {
     "invariant", "step_invariant", "reachable", "eventually", "always_eventually", "eventually_always", "leads_to",
-    "recoverable", "always", "until", "implies", "not_", "and_", "or_", "refines",
+    "recoverable", "always", "until", "implies", "not_", "and_", "or_", "refines", "linearizable",
 }  # fmt: skip
 
 

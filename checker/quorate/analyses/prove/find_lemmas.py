@@ -71,7 +71,8 @@ def find_lemmas(
     NothingCheckedError if there is no invariant.
     """
     started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
-    goals = [prop for prop in select_properties(build.model, properties, temporal=False) if prop.kind == "invariant"]
+    selected = select_properties(build.model, properties, temporal=False)
+    goals = [prop for prop in selected if prop.kind == "invariant" and prop._is_provable]
     if not goals:
         raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to infer lemmas for")
     with (

@@ -110,10 +110,10 @@ def prove(
     """
     started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
     model = build.model
-    goals = [prop for prop in select_properties(model, properties, temporal=False) if prop.kind != "reachable"]
+    goals = [prop for prop in select_properties(model, properties, temporal=False) if prop._is_provable]
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)
     # Invariants that are not goals can still serve as hypotheses.
-    invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
+    invariants = [prop for prop in model.model_properties() if prop.kind == "invariant" and prop._is_provable]
     # A shared property gets its `uses` for this model from an equal entry of `lemmas`.
     with_uses = {prop: prop for prop in model._property_list("lemmas") if prop.uses is not None}
     goals, invariants = ([with_uses.get(prop, prop) for prop in group] for group in (goals, invariants))
@@ -180,9 +180,9 @@ def prove(
 
 
 def skipped_properties(model: Model, names: Sequence[str] | None) -> tuple[SkippedProperty, ...]:
-    """Return the named properties (all by default) that induction cannot decide: temporal and `@reachable` ones."""
+    """Return the named properties (all by default) that induction cannot decide, such as temporal ones."""
     requested = select_properties(model, names)
-    return tuple(SkippedProperty(p.name, p.kind) for p in requested if p.is_temporal or p.kind == "reachable")
+    return tuple(SkippedProperty(p.name, p.kind) for p in requested if not p._is_provable)
 
 
 def _mark_instance_lemmas(result: ProofResult, model: Model, required: Sequence[str]) -> ProofResult:

@@ -304,4 +304,18 @@ class Counter(Model):
     #                   ^^^^^^^^^
 """,
     ),
+    Entry(
+        "Q026",
+        "invalid `linearizable`",
+        "Pass the type of the clients, and the sequential state with its `init=`. A model has one such property.",
+        """\
+from quorate import linearizable
+
+
+class Store(Model):
+    Client = Node(2)
+    atomic = linearizable(Client, Int(0, 2))
+    #        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+""",
+    ),
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import inspect
 from abc import abstractmethod
+from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
@@ -85,6 +86,7 @@ class FunctionLowerer(CallLowerer):
         body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
         caller, self.scope = self.scope, scope
         self.call_stack.append(method.function)
+        earlier_errors = len(self.diagnostics)
         try:
             if len(body) == 1 and isinstance(last, ast.Return) and last.value is not None:
                 return tuple(prelude), self.lower_value(last.value)
@@ -92,6 +94,8 @@ class FunctionLowerer(CallLowerer):
         finally:
             self.call_stack.pop()
             self.scope = caller
+        if method.function in getattr(type(self.model), "_linearizability_members", {}).values():
+            self.blame_call(node, earlier_errors)
         result = None
         if scope.result is not None:
             kind = self.slot_types[scope.result]
@@ -100,6 +104,12 @@ class FunctionLowerer(CallLowerer):
                 raise CascadingError("Q202", message, self.span(node))
             result = ir.Local(kind, scope.result)
         return (*prelude, statements), result
+
+    def blame_call(self, node: ast.Call, start: int) -> None:
+        """Move the errors in a generated method, from index `start` on, to the call whose arguments cause them."""
+        for index, error in enumerate(self.diagnostics[start:], start):
+            if error.span is not None and error.span.path.startswith("<"):
+                self.diagnostics[index] = replace(error, span=self.span(node), hint=None)
 
     def _owning_process(self, function: FunctionType) -> str | None:
         """Return the name of the process that has `function` as a step, or None."""

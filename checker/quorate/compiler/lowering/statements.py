@@ -19,7 +19,7 @@ from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticVal
 from quorate.compiler.lowering.state_writes import WriteLowerer
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
-from quorate.language.display_hints import record_sql, record_title, title
+from quorate.language.display_hints import DISPLAY_FUNCTIONS
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.history.erasure import is_history_block
 from quorate.language.processes.declarations import Process
@@ -252,7 +252,7 @@ class StatementLowerer(WriteLowerer):
         callee = self.resolve_callee(node)
         if isinstance(callee, StaticValue) and callee.value in (require, within):
             return self.lower_guard(callee.value.__name__, node)
-        if isinstance(callee, StaticValue) and callee.value in (title, record_title, record_sql):
+        if isinstance(callee, StaticValue) and callee.value in DISPLAY_FUNCTIONS:
             return self.lower_title(node)
         if isinstance(callee, StaticValue) and isinstance(callee.value, Property):
             callee = Method(callee.value.predicate, None)

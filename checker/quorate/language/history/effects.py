@@ -13,12 +13,12 @@ from typing import Any
 
 from quorate.language.actions import ActionDeclaration, require, within
 from quorate.language.declarations import Declaration
-from quorate.language.display_hints import record_sql, record_title, title
+from quorate.language.display_hints import DISPLAY_FUNCTIONS
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.generated_functions import generated_tree
 
-STEP_FUNCTIONS = (require, within, title, record_title, record_sql)
+STEP_FUNCTIONS = (require, within, *DISPLAY_FUNCTIONS)
 
 
 class StepEffect(enum.Flag):

@@ -33,7 +33,8 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
             raise ParameterError(f"{type(model).__name__} has no property {name}", hint=hint)
         if declared[name].is_temporal and not temporal:
             raise ParameterError(f"{name} is a temporal property, which only `quorate check` can verify")
-    return tuple(prop for name, prop in declared.items() if name in names)
+    witnesses = {witness for name in names for witness in declared[name]._witnesses}
+    return tuple(prop for name, prop in declared.items() if name in names or name in witnesses)
 
 
 def usable_lemmas(model: Model) -> tuple[Property, ...]:

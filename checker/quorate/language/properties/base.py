@@ -69,6 +69,19 @@ class Property:
             object.__setattr__(self, "given", name)
 
     @property
+    def _is_provable(self) -> bool:
+        """True if induction can decide the property."""
+        return not self.is_temporal and self.kind != "reachable"
+
+    @property
+    def _witnesses(self) -> tuple[str, ...]:
+        """The names of the reachability properties without which a check of this property would be vacuous."""
+        return ()
+
+    def _extend_model(self, model: Any, properties: list[Property]) -> None:
+        """Add the variables and methods that this property needs to a new model class, which has `properties`."""
+
+    @property
     def used_names(self) -> tuple[str, ...]:
         """The names of the invariants in `uses`."""
         return tuple(entry if isinstance(entry, str) else entry.name for entry in self.uses or ())

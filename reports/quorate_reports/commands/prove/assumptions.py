@@ -21,7 +21,7 @@ FAILURE_DESCRIPTIONS = {
     "empty": "min() or max() of an empty collection",
     "overflow": "an integer overflow",
 }
-PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement"}
+PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement", "invariant": "linearizability"}
 
 
 def write_assumptions(page: TextPage, result: ProofResult) -> None:
