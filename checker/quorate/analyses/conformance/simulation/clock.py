@@ -36,7 +36,7 @@ class VirtualClock:
         vars(uuid).update(UUID_TIMESTAMPS)
 
     def elapsed_ns(self) -> int:
-        return round(self.now * NANOSECONDS)
+        return round(self.now * 1e9)
 
     def time_ns(self) -> int:
         return self.start_ns + self.elapsed_ns()

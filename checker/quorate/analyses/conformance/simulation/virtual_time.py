@@ -55,7 +55,10 @@ def _drive_time_machine(clock: VirtualClock) -> Iterator[None]:
     """Make time-machine report the time of `clock`. A numeric destination leaves the time zone unchanged."""
 
     def time_ns() -> int:
-        return clock.time_ns() if get_ident() in clock.thread_ids else time_machine.escape_hatch.time.time_ns()
+        if get_ident() in clock.thread_ids:
+            # This is `clock.time_ns()`, inlined because programs read the clock often.
+            return clock.start_ns + round(clock.now * 1e9)
+        return time_machine.escape_hatch.time.time_ns()
 
     travel = time_machine.travel(START_TIME, tick=False)
     with _without_mocks():
@@ -100,7 +103,7 @@ def _redirect(module: types.ModuleType, name: str, virtual: Callable[..., Any]) 
         clock = VirtualClock.current
         if clock is None or get_ident() not in clock.thread_ids:
             return real(*args)
-        return virtual(clock, *args)
+        return virtual(clock, *args) if args else virtual(clock)
 
     return BuiltinRedirection(module, name, dispatch)
 
