@@ -1,5 +1,6 @@
 """A simulation test leaves the process as it found it, and pools of `multiprocessing` work or are refused."""
 
+import _thread
 import asyncio
 import contextlib
 import gc
@@ -11,7 +12,7 @@ import signal
 import sys
 import threading
 import time
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from multiprocessing.pool import Pool, ThreadPool
 
 import pytest
@@ -84,6 +85,30 @@ def test_nothing_leaks_into_later_tests(outer_loop, error, in_coroutine):
     with contextlib.nullcontext() if error is None else pytest.raises(error):
         simulate(body)
     assert process_state() == before
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_swallowed", [False, True])
+def test_ctrl_c_while_another_thread_runs_ends_all_threads(outer_loop, is_swallowed):
+    def interrupt():
+        time.sleep(1)
+        _thread.interrupt_main()
+        time.sleep(1000)
+
+    def body():
+        threading.Thread(target=threading.Event().wait).start()
+        with contextlib.suppress(*[KeyboardInterrupt] * is_swallowed), ThreadPoolExecutor(1) as pool:
+            pool.submit(interrupt)
+            time.sleep(10)
+
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        before = process_state()
+        with pytest.raises(KeyboardInterrupt):
+            simulate(body)
+        assert process_state() == before
+    finally:
+        signal.signal(signal.SIGINT, previous)
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 14), reason="policies are deprecated")

@@ -46,6 +46,9 @@ def schedule_threads(
         if choices.pool.has_busy_wait:
             start_tracing(scheduler)
         yield scheduler
+        if scheduler.interruption is not None:
+            # The cleanup in the code under test has replaced or swallowed it.
+            raise scheduler.interruption
     finally:
         try:
             if scheduler.started_count:
@@ -65,10 +68,17 @@ def start_tracing(scheduler: ThreadScheduler) -> None:
 
 def _shut_down_threads(scheduler: ThreadScheduler) -> None:
     """Terminate the remaining threads and reset their pools, so that the next run starts without any."""
-    pools = [TemporaryPoolShutdown(pool) for pool in scheduler.pools]
-    try:
+
+    def shut_down() -> None:
         with suppress(NeverEnds), _suppress_logging():
             scheduler.shut_down()
+
+    pools = [TemporaryPoolShutdown(pool) for pool in scheduler.pools]
+    try:
+        shut_down()
+    except KeyboardInterrupt:
+        shut_down()
+        raise
     finally:
         for pool in pools:
             pool.undo()
@@ -108,6 +118,8 @@ def _start_simulated_thread(
 
     def bootstrap() -> None:
         simulated.gate.acquire()
+        if scheduler.caller() is None:
+            return
         CONTEXT_LISTENER.set(listener)
         try:
             with nullcontext() if isinstance(thread, threading.Thread) else _traced(scheduler):
@@ -143,8 +155,15 @@ def _start_simulated_thread(
                     scheduler.thread_errors.append(error)
 
         thread.run = delayed_run  # type: ignore[method-assign]
-    simulated.ident = start_new_thread(Context().run, (bootstrap,))
-    scheduler.add_thread(simulated)
+    try:
+        simulated.ident = start_new_thread(Context().run, (bootstrap,))
+        scheduler.add_thread(simulated)
+    except KeyboardInterrupt:
+        if simulated.ident not in scheduler.threads:
+            # Let the real thread exit without running anything.
+            simulated.gate.release()
+            vars(threading)["_limbo"].pop(thread, None)
+        raise
     return simulated
 
 

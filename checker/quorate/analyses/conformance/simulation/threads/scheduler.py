@@ -101,6 +101,9 @@ class ThreadScheduler:
         """The executors that started threads during this run."""
         self._wakeups: list[tuple[float, int, SimThread, int]] = []
         self._tiebreakers = itertools.count()
+        self._running, self._is_recalling = self.main, False
+        self.interruption: KeyboardInterrupt | None = None
+        """The Ctrl-C or timeout that arrived while the test's thread was waiting."""
 
     def caller(self) -> SimThread | None:
         """Return the calling thread's record, or None if the thread is not simulated."""
@@ -166,8 +169,7 @@ class ThreadScheduler:
             heapq.heappush(self._wakeups, (until, next(self._tiebreakers), caller, caller.wakeup_epoch))
         successor = self._pick_next_thread()
         if successor is not caller:
-            successor.gate.release()
-            self._block_until_scheduled(caller)
+            self._switch(caller, successor)
         caller.waits_for = None
         self._exit_if_requested(caller)
         if caller is self.main and self.hang_error is not None and not self.is_ending:
@@ -186,6 +188,8 @@ class ThreadScheduler:
     def _pick_next_thread(self) -> SimThread:
         """Advance the clock to the next wakeup and return its thread, or the main thread on deadlock or timeout."""
         self.switches += 1
+        if self._is_recalling:
+            return self.main
         while self._wakeups:
             when, _, thread, epoch = heapq.heappop(self._wakeups)
             if epoch == thread.wakeup_epoch:
@@ -201,22 +205,52 @@ class ThreadScheduler:
         if not self.is_ending and self.hang_error is None:
             self.hang_error = NeverEnds(f"{reason}: {describe_waits(self.threads.values())}")
 
-    def _block_until_scheduled(self, caller: SimThread) -> None:
-        """Block until the thread is scheduled. While blocked, the main thread watches the others for hangs."""
+    def _switch(self, caller: SimThread, successor: SimThread) -> None:
+        """Run `successor` and block until `caller` is scheduled. Meanwhile, the main thread watches for hangs."""
         if caller is not self.main:
+            self._resume(successor)
             caller.gate.acquire()
             return
         count = -1
         try:
+            self._resume(successor)
             while not caller.gate.acquire(timeout=WATCHDOG_INTERVAL):
                 if count == self.switches:
                     self.reject_unsupported(
                         f"calls that block outside the simulation: {describe_waits(self.threads.values())}"
                     )
                 count = self.switches
+        except KeyboardInterrupt as interruption:
+            self.interruption = interruption
+            self._regain_control()
+            raise
         except BaseException:
             self._abandon_threads()
             raise
+
+    def _resume(self, thread: SimThread) -> None:
+        # Python handles no signal and switches no thread between these two statements.
+        self._running = thread
+        thread.gate.release()
+
+    def _regain_control(self) -> None:
+        """After Ctrl-C, wait for the running thread to yield and ask all threads to exit. Otherwise abandon them."""
+        self._is_recalling = True
+        try:
+            if self._running is not self.main:
+                self.main.gate.acquire(timeout=WATCHDOG_INTERVAL)
+        finally:
+            self._is_recalling = False
+            if self._running is self.main:
+                self.main.gate.acquire(blocking=False)
+                self._request_exits()
+            else:
+                self._abandon_threads()
+
+    def _request_exits(self) -> None:
+        for thread in self._other_threads():
+            thread.exit_requests = thread.exit_requests or 1
+            self.wake(thread)
 
     def _other_threads(self) -> list[SimThread]:
         return [thread for thread in self.threads.values() if thread is not self.main]
@@ -244,17 +278,15 @@ class ThreadScheduler:
         self.clock.thread_ids.discard(thread.ident)
         thread.wakeup_epoch += 1
         if not self.is_abandoned:
-            self._pick_next_thread().gate.release()
+            self._resume(self._pick_next_thread())
 
     def shut_down(self) -> None:
         self.is_ending, self.choices = True, ChoiceSequence()
         if len(self.threads) > 1 and not self.is_abandoned:
             # Give pool workers a chance to exit normally.
             self.wait(self.clock.now)
-        while not self.is_abandoned and (others := self._other_threads()):
-            for thread in others:
-                thread.exit_requests = thread.exit_requests or 1
-                self.wake(thread)
+        while not self.is_abandoned and self._other_threads():
+            self._request_exits()
             self.wait(None)
 
     def _exit_if_requested(self, caller: SimThread) -> None:
