@@ -58,11 +58,11 @@ def process_state():
 
 
 @pytest.fixture
-def outer_loop():
+def outer_loop(monkeypatch):
+    monkeypatch.setattr(asyncio.events, "_event_loop_policy", None)
     with contextlib.closing(asyncio.new_event_loop()) as loop:
         asyncio.set_event_loop(loop)
         yield loop
-        asyncio.set_event_loop(None)
 
 
 @pytest.mark.slow

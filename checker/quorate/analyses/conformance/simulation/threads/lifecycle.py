@@ -130,7 +130,8 @@ def _start_simulated_thread(
             scheduler.remove_thread(simulated)
 
     if ExistingLockPatcher.current is not None:
-        ExistingLockPatcher.current.on_thread_start(thread)
+        with _cancel_start_on_interruption(scheduler, simulated, thread):
+            ExistingLockPatcher.current.on_thread_start(thread)
     pool = pool_of_thread(thread)
     if pool is not None and pool not in scheduler.pools:
         scheduler.pools.append(pool)
@@ -155,16 +156,23 @@ def _start_simulated_thread(
                     scheduler.thread_errors.append(error)
 
         thread.run = delayed_run  # type: ignore[method-assign]
-    try:
+    with _cancel_start_on_interruption(scheduler, simulated, thread):
         simulated.ident = start_new_thread(Context().run, (bootstrap,))
         scheduler.add_thread(simulated)
+    return simulated
+
+
+@contextmanager
+def _cancel_start_on_interruption(scheduler: ThreadScheduler, simulated: SimThread, thread: Any) -> Iterator[None]:
+    """After Ctrl-C, let a thread that is not yet registered exit at once, and remove it from `threading.enumerate`."""
+    try:
+        yield
     except KeyboardInterrupt:
         if simulated.ident not in scheduler.threads:
-            # Let the real thread exit without running anything.
             simulated.gate.release()
-            vars(threading)["_limbo"].pop(thread, None)
+            if isinstance(thread, threading.Thread):
+                vars(threading)["_limbo"].pop(thread, None)
         raise
-    return simulated
 
 
 def _start_new_thread(function: Callable[..., Any], args: Any, kwargs: Mapping[str, Any] = NO_KWARGS) -> int:
