@@ -371,21 +371,13 @@ def test_correct_program_passes_every_schedule(program):
 # -- failures
 
 
-def past_the_loop(_):
-    """Connect with a blocking socket, bypassing the event loop."""
-    with socket.socket() as sock:
-        sock.connect(("127.0.0.1", 1))
-
-
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("what", "use"),
     [
         ("subprocesses", lambda _: asyncio.create_subprocess_exec("true")),
-        ("datagrams", lambda loop: loop.create_datagram_endpoint(asyncio.DatagramProtocol, ("127.0.0.1", 0))),
         ("SIGTERM", lambda _: signal.raise_signal(signal.SIGTERM)),
         ("sockets", lambda loop: loop.sock_recv(None, 1)),
-        ("sockets", past_the_loop),
         ("subprocesses", lambda _: subprocess.run(["true"], check=True)),
     ],
 )

@@ -9,9 +9,11 @@ from collections.abc import Callable, Collection
 from contextvars import Context, copy_context
 from typing import Any, NoReturn
 
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.signals import SignalLoop
 from quorate.analyses.conformance.simulation.simulated_host import current_machine
-from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, SimThread, ThreadScheduler
 from quorate.analyses.conformance.simulation.unhandled_exceptions import ErrorCollectingLoop
 
 finish_sleep = futures._set_result_unless_cancelled  # type: ignore[attr-defined]
@@ -29,10 +31,31 @@ class FastTimerHandle(asyncio.TimerHandle):
         self._repr = self._source_traceback = None
 
 
-class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop):
+class DelayInjector:
+    """A source of operation durations and crashes, for event loops and for the kernel that drives sockets."""
+
+    choices: ChoiceSequence
+    clock: VirtualClock
+    faults: Collection[str]
+    call_later: Callable[..., Any]
+    _injects_crashes: bool
+
+    def choose_duration(self, operation: str) -> float:
+        """Choose the duration of `operation` in seconds, and possibly schedule a crash of its machine halfway."""
+        seconds = MIN_LATENCY + self.choices.choose_delay(operation)
+        if self._injects_crashes and (machine := current_machine()) is not None and machine.restarts:
+            description = f"{machine.name} crashes during {operation}"
+            if self.choices.choose(1, lambda _: description):
+                self.call_later(seconds / 2, machine.crash_and_restart)
+        return seconds
+
+
+class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop, DelayInjector):
     """An event loop that takes the duration of each operation from the run's choice sequence."""
 
     _scheduled: list[Any]
+    _idle_thread: SimThread | None = None
+    """The loop's thread while it is blocked waiting for events."""
 
     def __init__(self, scheduler: ThreadScheduler, faults: Collection[str]) -> None:
         super().__init__()
@@ -49,14 +72,11 @@ class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop):
         """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
         self.scheduler.reject_unsupported(feature)
 
-    def choose_duration(self, operation: str) -> float:
-        """Choose the duration of `operation` in seconds, and possibly schedule a crash of its machine halfway."""
-        seconds = MIN_LATENCY + self.choices.choose_delay(operation)
-        if self._injects_crashes and (machine := current_machine()) is not None and machine.restarts:
-            description = f"{machine.name} crashes during {operation}"
-            if self.choices.choose(1, lambda _: description):
-                self.call_later(seconds / 2, machine.crash_and_restart)
-        return seconds
+    def wake(self) -> None:
+        """Resume the loop if it is idle, after another thread or the kernel has scheduled a callback."""
+        if self._idle_thread is not None:
+            self.scheduler.wake(self._idle_thread)
+            self._idle_thread = None
 
     async def pause(self, operation: str) -> None:
         seconds, future = self.choose_duration(operation), self.create_future()

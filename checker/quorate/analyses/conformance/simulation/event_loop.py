@@ -20,7 +20,7 @@ from quorate.analyses.conformance.simulation.delays import finish_sleep
 from quorate.analyses.conformance.simulation.network.loop_methods import NetworkLoop
 from quorate.analyses.conformance.simulation.network.streams import deliver_chunk
 from quorate.analyses.conformance.simulation.simulated_host import Machine, current_machine, has_crashed
-from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds, SimThread, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds, ThreadScheduler
 
 CALLBACK_SECONDS = 1e-5
 """The virtual time that each callback consumes."""
@@ -33,18 +33,12 @@ MAX_CALLBACKS = 200_000
 EXECUTOR_THREADS = 8
 """The size of the pool behind `asyncio.to_thread`, fixed so that runs do not depend on the host."""
 UNSUPPORTED_METHODS = {
-    "add_reader": "real sockets",
-    "add_writer": "real sockets",
-    "connect_accepted_socket": "real sockets",
     "connect_read_pipe": "pipes",
     "connect_write_pipe": "pipes",
-    "create_datagram_endpoint": "datagrams",
     "create_unix_connection": "Unix sockets",
     "create_unix_server": "Unix sockets",
     "sendfile": "sendfile",
-    "sock_accept": "real sockets",
-    "sock_recv": "real sockets",
-    "sock_sendall": "real sockets",
+    "sock_sendfile": "sendfile",
     "start_tls": "TLS",
     "subprocess_exec": "subprocesses",
     "subprocess_shell": "subprocesses",
@@ -97,8 +91,6 @@ class SimulatedEventLoop(NetworkLoop):
         self._injected_seen = 0
         self.after_callback, self.callbacks, self.time_limit = after_callback, 0, scheduler.time_limit
         self.machines: set[Machine] = set()
-        self._idle_thread: SimThread | None = None
-        """The loop's thread while it is blocked waiting for events."""
 
     def time(self) -> float:
         return self.clock.now
@@ -141,12 +133,15 @@ class SimulatedEventLoop(NetworkLoop):
         """Run the threads that are due. If no callback is ready, block until the next timer or a wakeup."""
         if self.scheduler.has_due_thread:
             self.scheduler.wait(self.clock.now)
-        if not self._ready and not self._stopping and not self.scheduler.usage_error:
+        while not self._ready and not self._stopping and not self.scheduler.usage_error:
             while self._scheduled and self._scheduled[0]._cancelled:
                 heapq.heappop(self._scheduled)._scheduled = False
             self._idle_thread = self.scheduler.caller()
             try:
                 self.scheduler.wait(self._scheduled[0]._when if self._scheduled else None, self)
+                if self._idle_thread is not None:
+                    # The timer is due. After a call to `wake`, there may be an earlier one to wait for.
+                    return
             finally:
                 self._idle_thread = None
 
@@ -155,7 +150,7 @@ class SimulatedEventLoop(NetworkLoop):
         scheduler, threads, clock = self.scheduler, self.scheduler.threads, self.clock
         ready, scheduled, machines = self._ready, self._scheduled, self.machines
         while True:
-            if len(threads) > 1:
+            if len(threads) > 1 or scheduler.timer_count:
                 self._yield_to_threads()
             while scheduled and (not ready or scheduled[0]._when <= clock.now):
                 handle = heapq.heappop(scheduled)
@@ -241,9 +236,7 @@ class SimulatedEventLoop(NetworkLoop):
         if asyncio._get_running_loop() is not self:
             self.scheduler.maybe_delay("a callback from a thread")
         handle = self.call_soon(callback, *args, context=context)
-        if self._idle_thread is not None:
-            self.scheduler.wake(self._idle_thread)
-            self._idle_thread = None
+        self.wake()
         return handle
 
     # -- executors

@@ -10,6 +10,15 @@ SUBSTITUTES = {
     **dict.fromkeys(("redis", "valkey", "coredis"), "fakeredis"),
     "pymongo": "mongomock",
 }
+NO_SERVER_HINT = (
+    "Under @schedules, only servers that the test starts are reachable. Replace others with a test double such as "
+    "fakeredis, or use quorate.judged, which checks the test on a real event loop without this restriction."
+)
+
+
+def explain_refusal(frame: FrameType | None) -> str:
+    """Return the note for a refused connection that the code on the call stack attempted."""
+    return substitute_hint(frame) or NO_SERVER_HINT
 
 
 def substitute_hint(frame: FrameType | None) -> str:

@@ -62,7 +62,7 @@ def run(
         return loops[-1]
 
     with schedule_threads(clock, choices, time_limit) as scheduler, _suspend_outer_loop(), _private_loop_policy():
-        scheduler.new_loop = new_loop
+        scheduler.new_loop, scheduler.faults = new_loop, faults
         # A synchronous program uses this loop only for the cleanup.
         main = new_loop()
         try:

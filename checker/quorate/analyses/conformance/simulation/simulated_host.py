@@ -1,12 +1,18 @@
-"""Simulated machines: groups of tasks that crash and restart together."""
+"""Simulated machines: groups of tasks, threads and sockets that crash and restart together."""
 
 from __future__ import annotations
 
 import asyncio
+import threading
 import weakref
 from collections.abc import Callable, Coroutine
 from contextvars import Context, ContextVar, copy_context
 from typing import Any, TypeAlias
+
+from quorate.analyses.conformance.simulation.threads.locks import SimpleQueue
+from quorate.analyses.conformance.simulation.threads.pools import pool_of_thread
+from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, current_scheduler
+from quorate.data.errors import UsageError
 
 Program: TypeAlias = Coroutine[Any, Any, Any] | Callable[[], Coroutine[Any, Any, Any]]
 
@@ -15,7 +21,7 @@ RESTART_DELAY = 1.0
 
 
 class Machine:
-    """A simulated machine: a group of tasks that crash together, as in a power failure.
+    """A simulated machine: a group of tasks, threads and sockets that crash together, as in a power failure.
 
     After `crash()`, none of their callbacks run, not even `finally` or `except` blocks. In-memory state is lost;
     objects that the test passes to each restart play the role of the disk. With `faults=["crash"]`, schedules also
@@ -25,6 +31,8 @@ class Machine:
     def __init__(self, name: str) -> None:
         self.name, self._incarnation = name, 0
         self._programs: list[tuple[Callable[[], Coroutine[Any, Any, Any]], asyncio.Future[Any], Context]] = []
+        self._restart_requests: list[SimpleQueue] = []
+        """A queue for each unfinished program of `start_thread`."""
         self._crash_callbacks: list[Callable[[], None]] = []
         self.tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
         self._crashed_tasks: list[asyncio.Task[Any]] = []
@@ -38,8 +46,40 @@ class Machine:
         self._launch(program, result)
         return result
 
+    def start_thread(self, program: Callable[[], object]) -> None:
+        """Run the restartable function `program` in a new thread. The threads that it starts belong to the machine."""
+        scheduler, requests = current_scheduler(), SimpleQueue()
+        if scheduler is None:
+            raise UsageError("Machine.start_thread works only under @schedules", hint="use threading.Thread instead")
+
+        def run() -> None:
+            result = program()
+            if isinstance(result, Coroutine):
+                result.close()
+                raise UsageError("Machine.start_thread got a coroutine function", hint="use Machine.start instead")
+            self._restart_requests.remove(requests)
+
+        def launch() -> None:
+            self._new_context().run(threading.Thread(target=run, name=self.name, daemon=True).start)
+
+        def supervise() -> None:
+            while True:
+                requests.get()
+                scheduler.sleep(RESTART_DELAY)
+                if requests.empty():
+                    launch()
+
+        run.__name__ = self.name
+        self._restart_requests.append(requests)
+        threading.Thread(target=supervise, daemon=True).start()
+        launch()
+
     def crash(self) -> None:
-        """Stop all tasks of the machine at once, without running their cleanup code."""
+        """Stop all tasks and threads of the machine at once, without running their cleanup code."""
+        self._crash()
+        _stop_if_halted()
+
+    def _crash(self) -> None:
         self._incarnation += 1
         # Keep the tasks alive, because garbage collection would run their `finally` blocks.
         self._crashed_tasks += self.tasks
@@ -55,10 +95,16 @@ class Machine:
 
     def crash_and_restart(self) -> None:
         """Crash the machine, and restart its unfinished programs one second later."""
-        self.crash()
+        self._crash()
         for program, result, context in self._programs:
+            loop: Any = result.get_loop()
             # Use the original context, because the current one may belong to the crashed machine.
-            asyncio.get_running_loop().call_later(RESTART_DELAY, self._launch, program, result, context=context)
+            loop.call_later(RESTART_DELAY, self._launch, program, result, context=context)
+            if hasattr(loop, "wake"):
+                loop.wake()
+        for requests in self._restart_requests:
+            requests.put(None)
+        _stop_if_halted()
 
     def _launch(self, program: Callable[[], Coroutine[Any, Any, Any]], result: asyncio.Future[Any]) -> None:
         def propagate_result(_: Any) -> None:
@@ -76,15 +122,18 @@ class Machine:
             task.add_done_callback(propagate_result)
             result.add_done_callback(propagate_result)
 
-    def _create_task(self, program: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+    def _new_context(self) -> Context:
         context = copy_context()
         context.run(CURRENT_INCARNATION.set, (self, self._incarnation))
-        return asyncio.get_running_loop().create_task(program, name=self.name, context=context)
+        return context
+
+    def _create_task(self, program: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+        return asyncio.get_running_loop().create_task(program, name=self.name, context=self._new_context())
 
     @property
     def restarts(self) -> bool:
         """True if the machine has an unfinished program that would restart after a crash."""
-        return any(not result.done() for _, result, _ in self._programs)
+        return bool(self._restart_requests) or any(not result.done() for _, result, _ in self._programs)
 
     def when_it_crashes(self, leave: Callable[[], None]) -> None:
         """Register the callback `leave` to be called once, at the next crash."""
@@ -99,6 +148,27 @@ def current_machine(context: Context | None = None) -> Machine | None:
     """Return the machine of `context`, by default the current context, or None outside any machine."""
     incarnation = CURRENT_INCARNATION.get() if context is None else context.get(CURRENT_INCARNATION)
     return None if incarnation is None else incarnation[0]
+
+
+def adopt_thread(simulated: SimThread, thread: object) -> tuple[Machine, int] | None:
+    """Make a new thread crash with the current machine, and return its incarnation.
+
+    The workers of thread pools belong to no machine, because all machines of a test share the default pools.
+    """
+    incarnation = CURRENT_INCARNATION.get()
+    if incarnation is None or pool_of_thread(thread) is not None or type(thread).__module__.startswith("anyio."):
+        return None
+    simulated.is_halted = incarnation[0]._incarnation != incarnation[1]
+    incarnation[0].when_it_crashes(lambda: setattr(simulated, "is_halted", True))
+    return incarnation
+
+
+def _stop_if_halted() -> None:
+    """Block the calling thread until the end of the run if it has crashed its own machine."""
+    scheduler = current_scheduler()
+    thread = None if scheduler is None else scheduler.caller()
+    if scheduler is not None and thread is not None and thread.is_halted and not scheduler.atomic_depth:
+        scheduler.wait(None)
 
 
 def has_crashed(context: Context) -> bool:

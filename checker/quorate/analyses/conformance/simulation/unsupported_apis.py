@@ -1,4 +1,4 @@
-"""Rejection of APIs that would escape the simulation, such as subprocesses, raw sockets and uvloop."""
+"""Rejection of APIs that would escape the simulation, such as subprocesses, Unix sockets and uvloop."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from types import FrameType
 from typing import Any
 
 from quorate.analyses.conformance.simulation.external_service_hints import SUBSTITUTES, substitute_hint
+from quorate.analyses.conformance.simulation.network.patches import NETWORK_PATCHES
+from quorate.analyses.conformance.simulation.network.sockets import install_socket_factory
 from quorate.analyses.conformance.simulation.signals import SIGNAL_PATCHES
 from quorate.analyses.conformance.simulation.sqlite import SQLITE_PATCHES
 from quorate.analyses.conformance.simulation.threads.lifecycle import THREAD_PATCHES
@@ -29,6 +31,11 @@ UNSUPPORTED_AUDIT_EVENTS = {
     "os.system": "subprocesses",
     "socket.bind": "real sockets",
     "socket.connect": "real sockets",
+    "socket.gethostbyaddr": "real name resolution",
+    "socket.gethostbyname": "real name resolution",
+    "socket.getaddrinfo": "real name resolution",
+    "socket.getnameinfo": "socket.getnameinfo",
+    "socket.sendmsg": "real sockets",
     "socket.sendto": "real sockets",
     "subprocess.Popen": "subprocesses",
 }
@@ -39,9 +46,10 @@ NATIVE_CONNECTORS = (("psycopg2", "_connect"), ("psycopg", "connect"), ("MySQLdb
 
 def _audit_hook(event: str, args: tuple[Any, ...], features: dict[str, str] = UNSUPPORTED_AUDIT_EVENTS) -> None:
     # `features` is a default argument because module globals are cleared before the last events at exit.
-    if event in features and not _is_importing() and not _is_socket_pair(sys._getframe().f_back):
+    if event in features and (event.startswith("socket.") or not _is_importing()):
+        is_unix = getattr(args[0], "family", None) == getattr(socket, "AF_UNIX", -1) if args else False
         try:
-            _reject_if_simulated(features[event])
+            _reject_if_simulated("Unix sockets" if is_unix else features[event])
         except UsageError:
             if isinstance(args[0], socket.socket):
                 # The socket's owner does not expect UsageError and would leak it into a later test.
@@ -49,13 +57,8 @@ def _audit_hook(event: str, args: tuple[Any, ...], features: dict[str, str] = UN
             raise
 
 
-def _is_socket_pair(caller: FrameType | None) -> bool:
-    """Return whether the caller is `socket.socketpair`, which binds and connects where there are no Unix sockets."""
-    return caller is not None and caller.f_code is getattr(socket.socketpair, "__code__", None)
-
-
 def _is_importing() -> bool:
-    """Return whether an import is in progress. Imports are exempt: `ctypes` spawns processes to find libraries."""
+    """Return whether an import is in progress. Imports may spawn processes, as `ctypes` does to find libraries."""
     frame: FrameType | None = sys._getframe()
     while frame is not None and frame.f_code.co_filename != IMPORTLIB_FILENAME:
         frame = frame.f_back
@@ -73,6 +76,7 @@ def _reject_if_simulated(feature: str, hint: str = "") -> None:
 def install_audit_hook() -> None:
     """Install the hook that rejects unsupported system calls, once per process because hooks cannot be removed."""
     sys.addaudithook(_audit_hook)
+    install_socket_factory()
 
 
 def build_patches() -> dict[Callable[..., Any], Callable[..., Any]]:
@@ -84,7 +88,7 @@ def build_patches() -> dict[Callable[..., Any], Callable[..., Any]]:
     for package, name in NATIVE_CONNECTORS:
         if connect := getattr(sys.modules.get(package), name, None):
             patches[connect] = _rejecting_wrapper(connect, f"a server through {package}", f"use {SUBSTITUTES[package]}")
-    return patches | THREAD_PATCHES | SQLITE_PATCHES | SIGNAL_PATCHES | unawaited_hook_patch()
+    return patches | THREAD_PATCHES | SQLITE_PATCHES | SIGNAL_PATCHES | NETWORK_PATCHES | unawaited_hook_patch()
 
 
 def _wrap_new_event_loop(real: Callable[[], Any]) -> Callable[[], Any]:

@@ -3,50 +3,64 @@
 from __future__ import annotations
 
 import errno
-import socket
 import sys
 from asyncio.base_events import Server
 from collections.abc import Collection, Iterable
 from contextvars import Context, copy_context
 from typing import Any, NamedTuple
 
-from quorate.analyses.conformance.simulation.delays import DelayInjectingLoop
-from quorate.analyses.conformance.simulation.external_service_hints import substitute_hint
-from quorate.analyses.conformance.simulation.network.addresses import Address, AddressBook, FakeSocket, PollSockets
-from quorate.analyses.conformance.simulation.network.streams import Endpoint, MemoryTransport
+from quorate.analyses.conformance.simulation.external_service_hints import explain_refusal
+from quorate.analyses.conformance.simulation.network.addresses import Address, FakeSocket
+from quorate.analyses.conformance.simulation.network.kernel import os_error
+from quorate.analyses.conformance.simulation.network.loop_sockets import SocketLoop
+from quorate.analyses.conformance.simulation.network.streams import Endpoint, MemoryTransport, connect_transports
+from quorate.analyses.conformance.simulation.network.tcp import TcpSocket
 from quorate.analyses.conformance.simulation.simulated_host import current_machine
 from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
-
-NO_SERVER_HINT = (
-    "Under @schedules, only servers that the test starts are reachable. Replace others with a test double such as "
-    "fakeredis, or use quorate.judged, which checks the test on a real event loop without this restriction."
-)
 
 
 class PortListener(NamedTuple):
     """A listening server, with its protocol factory and the context in which its connections run."""
 
+    loop: NetworkLoop
     factory: Any
     context: Context
     server: Server
     tls: Any
 
+    def open_end(self, local: Address, peer: Address) -> MemoryTransport:
+        """Create the server's end of a new connection."""
+        end = Endpoint(local, peer, self.context, self.tls, self.server, is_accepted=True)
+        return self.accept_soon(MemoryTransport(self.loop, end))
 
-class NetworkLoop(DelayInjectingLoop):
+    def accept_soon(self, transport: MemoryTransport) -> MemoryTransport:
+        self.loop.transports.append(transport)
+        # Accept in the server's context, which may belong to another machine.
+        self.loop.call_soon(self._accept, transport, context=self.context)
+        self.loop.wake()
+        return transport
+
+    def _accept(self, transport: MemoryTransport) -> None:
+        if self.server.sockets:
+            transport.attach_protocol(self.factory())
+        else:
+            transport.reset()
+
+
+class NetworkLoop(SocketLoop):
     """The event loop layer that simulates TCP servers and connections."""
 
     def __init__(self, scheduler: ThreadScheduler, faults: Collection[str]) -> None:
         super().__init__(scheduler, faults)
-        self._addresses, self._listeners = AddressBook(), dict[Address, PortListener]()
-        self._endpoints: list[MemoryTransport] = []
-        self._socket_peers: dict[int, Address] = {}
-        """The address that each socket passed to `sock_connect` is connected to, keyed by file descriptor."""
-        self.descriptors = PollSockets()
+        self.transports: list[MemoryTransport] = []
+        self._server_sockets: dict[Any, None] = {}
+        """The sockets of this loop's open servers, as an ordered set."""
 
     def close(self) -> None:
-        for transport in self._endpoints:
+        for transport in self.transports:
             transport.discard()
-        self.descriptors.close()
+        for sock in list(self._server_sockets):
+            self._stop_serving(sock)
         super().close()
 
     # -- servers
@@ -65,17 +79,10 @@ class NetworkLoop(DelayInjectingLoop):
         **_: Any,
     ) -> Server:
         if sock is not None:
-            self.reject_unsupported("real sockets")
-        hosts = [host] if isinstance(host, str | bytes) or not isinstance(host, Iterable) else host
-        addresses = dict.fromkeys(self._addresses.resolve(name, port, family, is_passive=True) for name in hosts)
-        sockets: list[Any] = []
-        try:
-            for address in addresses:
-                sockets.append(self._addresses.bind(address, lambda: self.descriptors.fileno(False)))
-        except OSError:
-            for bound in sockets:
-                self._stop_serving(bound)
-            raise
+            # Connections that arrive before the server starts wait in the socket's backlog.
+            self._tcp_socket(sock).listen()
+        sockets = self._bind(host, port, family) if sock is None else [sock]
+        self._server_sockets |= dict.fromkeys(sockets)
         server = Server(self, sockets, factory, ssl, backlog, None)
         if machine := current_machine():
             machine.when_it_crashes(server.close)
@@ -83,43 +90,44 @@ class NetworkLoop(DelayInjectingLoop):
             await server.start_serving()
         return server
 
-    def _start_serving(self, factory: Any, sock: FakeSocket, tls: Any, server: Server, *_: Any) -> None:
+    def _bind(self, host: Any, port: Any, family: int) -> list[Any]:
+        ports, sockets = self.kernel.tcp, list[FakeSocket]()
+        hosts = [host] if isinstance(host, str | bytes) or not isinstance(host, Iterable) else host
+        try:
+            for address in dict.fromkeys(ports.resolve(name, port, family, is_passive=True) for name in hosts):
+                sockets.append(FakeSocket(ports.bind(address), None, self.kernel.add_descriptor, lambda: 0))
+        except OSError:
+            for bound in sockets:
+                ports.unbind(bound.getsockname())
+            raise
+        return sockets
+
+    def _start_serving(self, factory: Any, sock: Any, tls: Any, server: Server, *_: Any) -> None:
         """Register a listener. Called by `asyncio.Server`."""
-        self._listeners[sock.getsockname()] = PortListener(factory, copy_context(), server, tls)
+        listener = PortListener(self, factory, copy_context(), server, tls)
+        self.kernel.tcp.listeners[sock.getsockname()] = listener
+        backlog = None if isinstance(sock, FakeSocket) else self._tcp_socket(sock).backlog
+        while backlog:
+            transport = backlog.popleft().hand_over()
+            transport.move_to(self, listener.context, tls, server)
+            listener.accept_soon(transport)
 
-    def _stop_serving(self, sock: FakeSocket) -> None:
+    def _stop_serving(self, sock: Any) -> None:
         """Unregister a listener and free its port. Called by `asyncio.Server.close`."""
-        self._listeners.pop(sock.getsockname(), None)
-        self._addresses.bound.pop(sock.getsockname(), None)
+        if sock in self._server_sockets:
+            del self._server_sockets[sock]
+            if isinstance(sock, FakeSocket):
+                self.kernel.tcp.unbind(sock.getsockname())
+            else:
+                sock.close()
 
-    # -- clients
+    # -- connections
 
-    async def getaddrinfo(
-        self, host: Any, port: Any, *, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
-    ) -> list[tuple[Any, ...]]:
-        """Resolve any host name to a single simulated address."""
-        address = self._addresses.resolve(host, port, family, is_passive=bool(flags & socket.AI_PASSIVE))
-        address_family = socket.AF_INET6 if len(address) > 2 else socket.AF_INET
-        return [(address_family, type or socket.SOCK_STREAM, proto or socket.IPPROTO_TCP, "", address)]
-
-    async def _connect(self, address: Address) -> PortListener:
-        await self.pause(f"connecting to port {address[1]}")
-        return self._require_listener(address)
-
-    def _require_listener(self, address: Address) -> PortListener:
-        listener: PortListener | None = self._addresses.find_listener(address, self._listeners)
-        if listener is None:
-            refused = ConnectionRefusedError(errno.ECONNREFUSED, f"Connect call failed {address!r}")
-            refused.add_note(substitute_hint(sys._getframe()) or NO_SERVER_HINT)
-            raise refused
-        return listener
-
-    async def sock_connect(self, sock: Any, address: Any) -> None:
-        """Record the peer of `sock` for `create_connection`, as happy-eyeballs clients need. `sock` carries no data."""
-        if sock.type != socket.SOCK_STREAM or sock.family not in (socket.AF_INET, socket.AF_INET6):
-            self.reject_unsupported("real sockets")
-        await self._connect(address)
-        self._socket_peers[sock.fileno()] = address
+    def _tcp_socket(self, sock: Any) -> TcpSocket:
+        core = self.require_simulated(sock).enter_call()
+        if not isinstance(core, TcpSocket):
+            raise ValueError(f"A Stream Socket was expected, got {sock!r}")
+        return core
 
     async def create_connection(  # type: ignore[override]
         self,
@@ -132,32 +140,38 @@ class NetworkLoop(DelayInjectingLoop):
         ssl: Any = None,
         **_: Any,
     ) -> tuple[MemoryTransport, Any]:
-        if sock is not None and sock.fileno() in self._socket_peers:
-            address = self._socket_peers.pop(sock.fileno())
-            sock.close()
-            listener = self._require_listener(address)
-        elif sock is not None or port is None:
-            self.reject_unsupported("real sockets")
-        else:
-            address = self._addresses.resolve(host, port, family)
-            listener = await self._connect(address)
+        if sock is not None:
+            return await self.connect_accepted_socket(factory, sock, ssl=ssl)
+        if port is None:
+            raise ValueError("host and port was not specified and no sock specified")
+        ports = self.kernel.tcp
+        address = ports.resolve(host, port, family)
+        await self.pause(f"connecting to port {address[1]}")
+        listener = ports.find_listener(address)
+        if listener is None:
+            refused = ConnectionRefusedError(errno.ECONNREFUSED, f"Connect call failed {address!r}")
+            refused.add_note(explain_refusal(sys._getframe()))
+            raise refused
         if bool(ssl) != bool(listener.tls):
             # Only one side speaks TLS.
-            raise ConnectionResetError(errno.ECONNRESET, "Connection reset by peer")
-        protocol, local = factory(), self._addresses.allocate_client_address(address)
-        client = MemoryTransport(self, Endpoint(local, address, copy_context(), self.descriptors, ssl or None))
-        server = MemoryTransport(
-            self, Endpoint(address, local, listener.context, self.descriptors, listener.tls, listener.server)
-        )
-        client.peer, server.peer = server, client
-        self._endpoints += client, server
-        # Accept in the server's context, which may belong to another machine.
-        self.call_soon(self._accept, listener, server, context=listener.context)
+            raise os_error(errno.ECONNRESET)
+        protocol, local = factory(), ports.allocate_client_address(address)
+        client = MemoryTransport(self, Endpoint(local, address, copy_context(), ssl or None))
+        connect_transports(client, listener)
+        self.transports.append(client)
         client.attach_protocol(protocol)
         return client, protocol
 
-    def _accept(self, listener: PortListener, transport: MemoryTransport) -> None:
-        if listener.server.sockets:
-            transport.attach_protocol(listener.factory())
-        else:
+    async def connect_accepted_socket(  # type: ignore[override]
+        self, factory: Any, sock: Any, *, ssl: Any = None, **_: Any
+    ) -> tuple[MemoryTransport, Any]:
+        """Wrap either end of an established connection in a transport."""
+        transport = self._tcp_socket(sock).hand_over()
+        sock.detach()
+        transport.move_to(self, copy_context(), ssl or None, None)
+        self.transports.append(transport)
+        if bool(ssl) != (transport.peer.get_extra_info("sslcontext") is not None):
             transport.reset()
+            raise os_error(errno.ECONNRESET)
+        transport.attach_protocol(protocol := factory())
+        return transport, protocol

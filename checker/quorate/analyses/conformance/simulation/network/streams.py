@@ -9,12 +9,13 @@ import sys
 from asyncio import trsock
 from asyncio.base_events import Server
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from contextvars import Context
 from typing import Any, NamedTuple, TypeAlias
 
-from quorate.analyses.conformance.simulation.delays import DelayInjectingLoop
-from quorate.analyses.conformance.simulation.network.addresses import Address, FakeSocket, PollSockets
+from quorate.analyses.conformance.simulation.delays import DelayInjector
+from quorate.analyses.conformance.simulation.network.addresses import Address, FakeSocket
+from quorate.analyses.conformance.simulation.network.kernel import POLLIN, POLLOUT, kernel_of
 from quorate.analyses.conformance.simulation.simulated_host import RESTART_DELAY, current_machine
 
 MESSAGE_FAULTS = {
@@ -37,33 +38,36 @@ StreamChunk: TypeAlias = bytes | None
 
 
 class Endpoint(NamedTuple):
-    """The configuration of one end of a connection. `server` is set only on the accepting side."""
+    """The configuration of one end of a connection. `server` is set only if an asyncio server accepted it."""
 
     local: Address
     peer: Address
     context: Context
-    descriptors: PollSockets
     tls: Any = None
     server: Server | None = None
+    is_accepted: bool = False
 
 
 class MemoryTransport(asyncio.Transport):
-    """One end of an in-memory connection. Incoming data is handled in this end's `context`."""
+    """One end of an in-memory connection. Incoming data is handled in this end's `context`.
+
+    An event loop runs the transport's callbacks, or the kernel if it belongs to a socket. The two ends can differ.
+    """
 
     _extra: dict[str, Any]
     peer: MemoryTransport
 
-    def __init__(self, loop: DelayInjectingLoop, end: Endpoint) -> None:
+    def __init__(self, loop: Any, end: Endpoint) -> None:
         tls = {} if end.tls is None else {"sslcontext": end.tls}
         super().__init__({"peername": end.peer, "sockname": end.local, **tls})
-        self._loop, self.context, self._server, self._descriptors = loop, end.context, end.server, end.descriptors
+        self._loop, self.context, self._server = loop, end.context, end.server
+        self._injector = loop
         # Reports identify both directions by the server's port.
-        port = end.peer[1] if end.server is None else end.local[1]
-        self._direction = f"to port {port}" if end.server is None else f"from port {port}"
+        self._direction = f"from port {end.local[1]}" if end.is_accepted else f"to port {end.peer[1]}"
         self._message_label = f"a message {self._direction}"
         self._protocol: asyncio.BaseProtocol | None = None
         self._data_received: Callable[[bytes], None]
-        self._is_closed = self._eof_written = self._is_lost = self._peer_rejected = False
+        self._is_closed = self._eof_written = self._is_lost = self._peer_rejected = self._is_reset = False
         self._last_arrival = 0.0
         self._send_queue: deque[tuple[float, StreamChunk]] = deque()
         """The chunks that wait for room in the peer's receive window, each with its earliest arrival time."""
@@ -78,8 +82,20 @@ class MemoryTransport(asyncio.Transport):
     def get_extra_info(self, name: str, default: Any = None) -> Any:
         if name == "socket" and name not in self._extra:
             local, peer = self._extra["sockname"], self._extra["peername"]
-            self._extra[name] = trsock.TransportSocket(FakeSocket(local, peer, self._pollable_fileno))  # type: ignore[arg-type]
+            sock = FakeSocket(local, peer, kernel_of(self._loop.scheduler).add_descriptor, self._poll_events)
+            self._extra[name] = trsock.TransportSocket(sock)  # type: ignore[arg-type]
         return super().get_extra_info(name, default)
+
+    def move_to(self, loop: Any, context: Context, tls: Any, server: Server | None) -> None:
+        """Let an event loop take over the transport of a socket."""
+        self._loop, self.context, self._server, self._protocol = loop, context, server, None
+        self._extra |= {} if tls is None else {"sslcontext": tls}
+        self._reading_paused = self._writing_paused = False
+        self._high_water, self._low_water = DEFAULT_HIGH_WATER, DEFAULT_HIGH_WATER // 4
+        if self._is_reset:
+            # Repeat the reset once the new protocol is attached.
+            self._is_closed = self._is_lost = False
+            loop.call_soon(self._close_with_error, _reset_error(), context=context)
 
     def attach_protocol(self, protocol: asyncio.BaseProtocol) -> None:
         """Call the protocol's `connection_made` and deliver any data that has already arrived."""
@@ -101,9 +117,13 @@ class MemoryTransport(asyncio.Transport):
         """The arguments for `Server._attach` and `Server._detach`, which take the transport since Python 3.13."""
         return (self,) if sys.version_info >= (3, 13) else ()
 
-    def _pollable_fileno(self) -> int:
-        """Return a real descriptor that is readable if this end has pending data, is at EOF or is closed."""
-        return self._descriptors.fileno(self._eof_received or self._is_closed or bool(self._receive_queue))
+    def _poll_events(self) -> int:
+        return POLLOUT | (POLLIN if self._eof_received or self._is_closed or self._receive_queue else 0)
+
+    @property
+    def is_broken(self) -> bool:
+        """True if the connection was reset, or data has reached a peer that is closed."""
+        return self._is_reset or self._peer_rejected
 
     # -- writing
 
@@ -116,22 +136,21 @@ class MemoryTransport(asyncio.Transport):
         if self._peer_rejected:
             self._close_with_error(_reset_error())
             return
-        payload, label, fault = bytes(data), self._message_label, ""
-        if self._loop.faults and (enabled := [fault for fault in MESSAGE_FAULTS if fault in self._loop.faults]):
-            choice = self._loop.choices.choose(len(enabled), lambda n: f"{label} {MESSAGE_FAULTS[enabled[n - 1]]}")
-            fault = enabled[choice - 1] if choice else ""
+        payload, label, injector = bytes(data), self._message_label, self._injector
+        fault = choose_fault(injector, label, MESSAGE_FAULTS) if injector.faults else ""
         if fault == "disconnection":
             self.reset()
         elif fault == "reordering":
-            arrival = self._loop.time() + self._loop.choose_duration(label) + REORDER_DELAY
-            self._loop.call_at(arrival, deliver_chunk, self, payload, context=self.peer.context)
+            arrival = injector.clock.now + injector.choose_duration(label) + REORDER_DELAY
+            self._unread += len(payload)
+            self._post(arrival, payload)
         elif fault != "loss":
             for _ in range(2 if fault == "duplication" else 1):
                 self._send_in_order(label, payload)
 
     def _send_in_order(self, label: str, data: StreamChunk) -> None:
         """Send `data` after a chosen delay, behind all earlier data and subject to the receive window."""
-        arrival = self._loop.clock.now + self._loop.choose_duration(label)
+        arrival = self._loop.clock.now + self._injector.choose_duration(label)
         size = 0 if data is None else len(data)
         is_blocked = self._send_queue or self._writing_paused or self._is_closed
         if size <= MAX_CHUNK and self._unread < RECEIVE_WINDOW and not is_blocked:
@@ -156,7 +175,17 @@ class MemoryTransport(asyncio.Transport):
     def _schedule_arrival(self, arrival: float, data: StreamChunk, size: int) -> None:
         self._last_arrival = arrival = max(self._last_arrival + 1e-9, arrival)
         self._unread += size
-        self._loop.call_at_fast(arrival, deliver_chunk, (self, data), self.peer.context)
+        self._post(arrival, data)
+
+    def _post(self, arrival: float, data: StreamChunk) -> None:
+        peer, loop = self.peer, self.peer._loop
+        if loop is self._loop and loop is self._injector:
+            loop.call_at_fast(arrival, deliver_chunk, (self, data, loop), peer.context)
+        elif loop.is_closed():
+            self._peer_rejected = True
+        else:
+            loop.call_at_fast(arrival, deliver_chunk, (self, data, loop), peer.context)
+            loop.wake()
 
     def _apply_backpressure(self) -> None:
         buffered = self.get_write_buffer_size()
@@ -173,6 +202,7 @@ class MemoryTransport(asyncio.Transport):
             self._unread -= len(data)
             if self._send_queue:
                 self._flush_send_queue()
+                self._loop.wake()
 
     def write_eof(self) -> None:
         if not self._eof_written and not self._is_closed:
@@ -209,6 +239,11 @@ class MemoryTransport(asyncio.Transport):
         if not self._protocol.eof_received():  # type: ignore[union-attr]
             self.close()
 
+    def unread(self, chunks: Sequence[StreamChunk]) -> None:
+        """Put chunks that the protocol has received but not used back at the front of the receive queue."""
+        self._receive_queue.extendleft(reversed(chunks))
+        self.peer._unread += sum(len(data or ()) for data in chunks)
+
     def pause_reading(self) -> None:
         self._reading_paused = True
 
@@ -229,7 +264,7 @@ class MemoryTransport(asyncio.Transport):
         self._is_closed = True
         if self._receive_queue:
             # As in TCP, closing with unread data resets the connection.
-            self._loop.call_soon(self.peer._close_with_error, _reset_error(), context=self.peer.context)
+            self.peer._call_later(0.0, self.peer._close_with_error, _reset_error())
             self._send_queue.clear()
         elif not self._eof_written:
             self._send_in_order(f"closing a connection {self._direction}", None)
@@ -253,18 +288,29 @@ class MemoryTransport(asyncio.Transport):
     def _on_crash(self) -> None:
         """Discard this end, and reset the peer when the machine restarts."""
         self.discard()
-        self._loop.call_later(RESTART_DELAY, self.peer.reset, context=self.peer.context)
+        self.peer._call_later(RESTART_DELAY, self.peer.reset)
+
+    def _call_later(self, delay: float, callback: Callable[..., None], *args: Any) -> None:
+        """Schedule a callback of this end, from any thread."""
+        loop = self._loop
+        if loop.is_closed():
+            return
+        if delay:
+            loop.call_later(delay, callback, *args, context=self.context)
+        else:
+            loop.call_soon(callback, *args, context=self.context)
+        loop.wake()
 
     def _close_with_error(self, error: OSError) -> None:
         if not self._is_closed:
-            self._is_closed = True
+            self._is_closed = self._is_reset = True
             self._send_queue.clear()
             self._schedule_connection_lost(error)
 
     def _schedule_connection_lost(self, error: OSError | None) -> None:
         if not self._is_lost:
             self._is_lost = True
-            self._loop.call_soon(self._notify_connection_lost, error, context=self.context)
+            self._call_later(0.0, self._notify_connection_lost, error)
 
     def _notify_connection_lost(self, error: OSError | None) -> None:
         try:
@@ -289,6 +335,19 @@ class MemoryTransport(asyncio.Transport):
         return self._protocol
 
 
+def connect_transports(client: MemoryTransport, listener: Any) -> None:
+    """Connect `client` to a new transport of `listener`, an asyncio server or a listening socket."""
+    server = listener.open_end(client.get_extra_info("peername"), client.get_extra_info("sockname"))
+    client.peer, server.peer = server, client
+
+
+def choose_fault(injector: DelayInjector, label: str, kinds: Iterable[str]) -> str:
+    """Choose which of the enabled faults among `kinds` affects a message, or return "" for none."""
+    enabled = [fault for fault in kinds if fault in injector.faults]
+    choice = injector.choices.choose(len(enabled), lambda n: f"{label} {MESSAGE_FAULTS[enabled[n - 1]]}")
+    return enabled[choice - 1] if choice else ""
+
+
 def _reset_error() -> OSError:
     return ConnectionResetError(errno.ECONNRESET, "Connection reset by peer")
 
@@ -302,13 +361,17 @@ def _feed_buffered(protocol: asyncio.BufferedProtocol, data: bytes) -> None:
         data = data[count:]
 
 
-def deliver_chunk(sender: MemoryTransport, data: StreamChunk) -> None:
+def deliver_chunk(sender: MemoryTransport, data: StreamChunk, loop: Any) -> None:
     """Pass a chunk to the peer of `sender`, or queue it there if the peer is not reading."""
     receiver = sender.peer
-    if receiver._is_closed:
+    if receiver._loop is not loop:
+        # An event loop has taken over the receiver since the chunk was sent.
+        receiver._call_later(0.0, deliver_chunk, sender, data, receiver._loop)
+    elif receiver._is_closed:
         # As with a TCP RST, sending data to a closed peer makes the next write fail.
         sender._peer_rejected = sender._peer_rejected or data is not None
         sender._acknowledge(data)
+        sender._loop.wake()
     elif receiver._receive_queue or receiver._reading_paused or receiver._protocol is None:
         receiver._receive_queue.append(data)
     else:

@@ -15,6 +15,7 @@ from typing import Any
 from quorate.analyses.conformance.reported_steps import CONTEXT_LISTENER
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.simulated_host import CURRENT_INCARNATION, adopt_thread
 from quorate.analyses.conformance.simulation.threads.existing_locks import ExistingLockPatcher
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
 from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import discard_thread_pools
@@ -115,11 +116,13 @@ def _start_simulated_thread(
     thread, listener = getattr(function, "__self__", None), CONTEXT_LISTENER.get()
     target = getattr(thread, "_target", None) or (function if thread is None else type(thread))
     simulated = SimThread(f"thread {scheduler.started_count + 1} ({getattr(target, '__name__', 'run')})")
+    incarnation = adopt_thread(simulated, thread)
 
     def bootstrap() -> None:
         simulated.gate.acquire()
         if scheduler.caller() is None:
             return
+        CURRENT_INCARNATION.set(incarnation)
         CONTEXT_LISTENER.set(listener)
         try:
             with nullcontext() if isinstance(thread, threading.Thread) else _traced(scheduler):
@@ -143,6 +146,7 @@ def _start_simulated_thread(
 
         def delayed_run() -> None:
             # Python 3.14 runs this method in a separate context.
+            CURRENT_INCARNATION.set(incarnation)
             CONTEXT_LISTENER.set(listener)
             try:
                 # Let the parent thread continue first.

@@ -11,9 +11,9 @@ import itertools
 import math
 from _thread import allocate_lock, get_ident
 from asyncio import AbstractEventLoop
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from concurrent.futures import Executor
-from typing import ClassVar, NoReturn, Protocol
+from typing import Any, ClassVar, NoReturn, Protocol
 
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
@@ -48,6 +48,7 @@ class SimThread:
         "exit_requests",
         "gate",
         "ident",
+        "is_halted",
         "name",
         "number",
         "release_joiners",
@@ -65,6 +66,8 @@ class SimThread:
         self.blocks = 0
         """The number of waits for a lock or another resource."""
         self.waits_for: object = None
+        self.is_halted = False
+        """True once the thread's machine has crashed. The thread then runs only to exit at the end of the run."""
         self.release_joiners: Callable[[], None] = lambda: None
         """The callback that unblocks the threads that are joining this one."""
 
@@ -75,6 +78,16 @@ class RunTracer(Protocol):
     def trace_this_thread(self) -> None: ...
     def leave_this_thread(self) -> None: ...
     def stop(self) -> None: ...
+
+
+class KernelTimer:
+    """A callback that waits in the queue of wakeups like a thread."""
+
+    __slots__ = ("callback",)
+    wakeup_epoch, waits_for = 0, None
+
+    def __init__(self, callback: Callable[[], None]) -> None:
+        self.callback = callback
 
 
 class ThreadScheduler:
@@ -99,7 +112,11 @@ class ThreadScheduler:
         self.new_loop: Callable[[], AbstractEventLoop]
         self.pools: list[Executor] = []
         """The executors that started threads during this run."""
-        self._wakeups: list[tuple[float, int, SimThread, int]] = []
+        self.faults: Collection[str] = ()
+        self.kernel: Any = None
+        """The network state of the run, once it has any."""
+        self.timer_count = 0
+        self._wakeups: list[tuple[float, int, SimThread | KernelTimer, int]] = []
         self._tiebreakers = itertools.count()
         self._running, self._is_recalling = self.main, False
         self.interruption: KeyboardInterrupt | None = None
@@ -154,6 +171,11 @@ class ThreadScheduler:
         thread.wakeup_epoch += 1
         heapq.heappush(self._wakeups, (self.clock.now + after, next(self._tiebreakers), thread, thread.wakeup_epoch))
 
+    def call_at(self, when: float, callback: Callable[[], None]) -> None:
+        """Run `callback` between two threads at the time `when`. It must not block."""
+        self.timer_count += 1
+        heapq.heappush(self._wakeups, (when, next(self._tiebreakers), KernelTimer(callback), 0))
+
     def wait(self, until: float | None, resource: object = None) -> None:
         """Run other threads until the time `until` or a call to `wake`. `resource` is used in deadlock reports."""
         caller = self.threads[get_ident()]
@@ -192,7 +214,9 @@ class ThreadScheduler:
             return self.main
         while self._wakeups:
             when, _, thread, epoch = heapq.heappop(self._wakeups)
-            if epoch == thread.wakeup_epoch:
+            if isinstance(thread, KernelTimer):
+                self._run_timer(when, thread.callback)
+            elif epoch == thread.wakeup_epoch and (not thread.is_halted or thread.exit_requests):
                 self.clock.now = max(self.clock.now, when)
                 if self.is_ending or (self.switches < MAX_SWITCHES and self.clock.now <= self.time_limit):
                     return thread
@@ -200,6 +224,13 @@ class ThreadScheduler:
                 return self.main
         self._record_hang("deadlock")
         return self.main
+
+    def _run_timer(self, when: float, callback: Callable[[], None]) -> None:
+        self.timer_count -= 1
+        if not self.is_ending:
+            self.clock.now = max(self.clock.now, when)
+            with NO_PREEMPTION:
+                callback()
 
     def _record_hang(self, reason: str) -> None:
         if not self.is_ending and self.hang_error is None:

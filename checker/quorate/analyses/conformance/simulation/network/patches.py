@@ -1,0 +1,76 @@
+"""The replacements for the standard library functions that resolve names, pair sockets or wait for descriptors."""
+
+from __future__ import annotations
+
+import _socket
+import functools
+import os
+import select
+import selectors
+import socket
+from collections.abc import Callable
+from typing import Any
+
+from quorate.analyses.conformance.simulation.network.addresses import LOOPBACK
+from quorate.analyses.conformance.simulation.network.kernel import Kernel, kernel_of
+from quorate.analyses.conformance.simulation.network.polling import (
+    Epoll,
+    Poll,
+    create_pipe,
+    simulated_select,
+    wrap_pipe_call,
+)
+from quorate.analyses.conformance.simulation.network.sockets import SimulatedSocket
+from quorate.analyses.conformance.simulation.network.tcp import socket_pair
+from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
+
+
+def _socketpair(kernel: Kernel, family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0) -> Any:
+    if type != socket.SOCK_STREAM:
+        kernel.scheduler.reject_unsupported("datagram socket pairs", "use two UDP sockets")
+    pair = socket_pair(kernel, getattr(socket, "AF_UNIX", socket.AF_INET) if family is None else family)
+    return tuple(SimulatedSocket(fileno=end.descriptor) for end in pair)
+
+
+def _gethostbyaddr(kernel: Kernel, host: str) -> tuple[str, list[str], list[str]]:
+    ip = kernel.tcp.resolve(host, 0)[0]
+    names = {address: name for name, address in kernel.tcp.hosts.items()} | {LOOPBACK: "localhost", "::1": "localhost"}
+    if ip not in names:
+        raise socket.herror(1, "Unknown host")
+    return names[ip], [], [ip]
+
+
+def _gethostbyname(kernel: Kernel, host: str) -> Any:
+    return kernel.tcp.resolve(host, 0, socket.AF_INET, is_passive=True)[0]
+
+
+def _simulate(real: Any, simulated: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap `real` so that simulated threads call `simulated` instead, with the kernel as its first argument."""
+
+    @functools.wraps(real, updated=())
+    def dispatch(*args: Any, **kwargs: Any) -> Any:
+        scheduler = current_scheduler()
+        return real(*args, **kwargs) if scheduler is None else simulated(kernel_of(scheduler), *args, **kwargs)
+
+    return dispatch
+
+
+SIMULATED_FUNCTIONS: dict[Any, Callable[..., Any]] = {
+    _socket.getaddrinfo: lambda kernel, *args, **kwargs: kernel.tcp.getaddrinfo(*args, **kwargs),
+    _socket.gethostbyaddr: _gethostbyaddr,
+    _socket.gethostbyname: _gethostbyname,
+    _socket.gethostbyname_ex: lambda kernel, host: (host, [], [_gethostbyname(kernel, host)]),
+    socket.socketpair: _socketpair,
+    **{
+        vars(os)[name]: functools.partial(create_pipe, vars(os)[name]) for name in ("pipe", "pipe2") if name in vars(os)
+    },
+    select.select: simulated_select,
+    getattr(select, "poll", None): lambda _: Poll(),
+    getattr(select, "epoll", None): lambda _, *args, **kwargs: Epoll(*args, **kwargs),
+    getattr(selectors, "KqueueSelector", None): lambda _: selectors.PollSelector(),
+    getattr(select, "kqueue", None): lambda kernel: kernel.scheduler.reject_unsupported("kqueue", "use select.poll"),
+}
+NETWORK_PATCHES: dict[Any, Any] = {
+    **{real: _simulate(real, function) for real, function in SIMULATED_FUNCTIONS.items() if real is not None},
+    **{real: wrap_pipe_call(real) for real in (os.read, os.write, os.close)},
+}
