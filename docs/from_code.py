@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import in_browser
 
 import quorate
+from quorate.analyses.conformance.logs.log_check import LogResult
 from quorate.analyses.diff.results import Difference
 from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate.analyses.repair.results import MendResult
@@ -47,7 +48,9 @@ SECTIONS = {
     "Debugging and repair": _exports(
         "why explain_property rerun state_graph compare mend layout_report title milestone"
     ),
-    "Testing code": _exports("Adapter covers stateful judged schedules step during pause Machine NotAsTheModel"),
+    "Testing code": _exports(
+        "Adapter covers stateful judged check_log schedules step during pause Machine NotAsTheModel"
+    ),
     "Databases": _exports(
         "Postgres MySQL MariaDB SQLite table transaction autocommit F "
         "DatabaseError IntegrityError OperationalError DoesNotExist MultipleObjectsReturned"
@@ -58,7 +61,7 @@ SECTIONS = {
     "Traces": _dataclasses(trace),
     "Other results": [
         *(ChanceResult, Answer, Estimate),
-        *(Attempt, Reason, Rerun, StateGraph, Difference, MendResult, LayoutReport),
+        *(Attempt, Reason, Rerun, StateGraph, Difference, MendResult, LayoutReport, LogResult),
     ],
 }
 """The functions and classes of the Python reference, by heading."""

@@ -72,6 +72,7 @@ if TYPE_CHECKING:
     from quorate.analyses.conformance.adapter import Adapter as Adapter
     from quorate.analyses.conformance.adapter import NotAsTheModel as NotAsTheModel
     from quorate.analyses.conformance.generated_tests import covers as covers
+    from quorate.analyses.conformance.logs.log_check import check_log as check_log
     from quorate.analyses.conformance.monitored_run import judged as judged
     from quorate.analyses.conformance.reported_steps import during as during
     from quorate.analyses.conformance.reported_steps import step as step

@@ -24,6 +24,7 @@ PAGES = [
     "how-to/probabilistic-checking.md",
     "how-to/conformance-testing.md",
     "how-to/simulation-testing.md",
+    "how-to/validate-logs.md",
     "how-to/random-simulation.md",
     "how-to/coding-agents.md",
     "how-to/prove-invariants.md",
@@ -84,6 +85,8 @@ def test_page_shows_actual_command_output(name, quorate, repository, monkeypatch
         if language == "console":
             body = as_shown(body, quorate)
             diagrams += [path.read_text() for path in Path().glob("quorate-out/*/*.svg")]
+        elif language == "text" and (log := re.search(r"`(\w+\.log)`:\n\n$", updated)):
+            Path(log[1]).write_text(body)
         else:
             files = {path.name: path.read_text() for path in Path().glob("*.py")}
             take_over(files, language, body, updated)

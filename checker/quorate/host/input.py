@@ -21,6 +21,8 @@ from quorate.data.errors import QuorateError, UsageError
 
 POLL_SECONDS = 0.1
 """The polling interval for a log that is still being written."""
+PIPE_GRACE_SECONDS = 1.0
+"""How long `LogLines.stop_waiting` lets the writer of a pipe continue."""
 STDIN_PATH = Path("-")
 MAX_INPUT_BYTES = 10_000_000
 """The size limit for a decompressed file that is read at once, and for one line of a log."""
@@ -76,12 +78,19 @@ class LogLines:
     At the end of the file it waits for more data, like `tail -f`, until `should_stop()` is true.
 
     Invalid UTF-8 is read as Windows-1252, because a log cannot be regenerated; `fallback_line` is the first line for
-    which that happened. Iteration raises UsageError for unreadable input.
+    which that happened. Iteration raises UsageError for unreadable input, and for a line of `MAX_INPUT_BYTES`
+    characters or more unless `split_long` is set, in which case the line arrives in pieces of that size.
     """
 
-    def __init__(self, path: Path, should_stop: Callable[[], bool] = lambda: True) -> None:
-        self.path, self.should_stop = path, should_stop
+    def __init__(self, path: Path, should_stop: Callable[[], bool] = lambda: True, *, split_long: bool = False) -> None:
+        self.path, self.should_stop, self.split_long = path, should_stop, split_long
         self.fallback_line: int | None = None
+        self._deadline: float | None = None
+
+    def stop_waiting(self) -> None:
+        """End the iteration of a pipe soon, even if its writer keeps it open."""
+        if is_piped(self.path):
+            self._deadline = time.monotonic() + PIPE_GRACE_SECONDS
 
     def __iter__(self) -> Iterator[str]:
         with _open_decompressed(self.path) as file:
@@ -89,14 +98,14 @@ class LogLines:
             errors = "surrogateescape" if encoding in UTF_8 else "replace"
             lines = io.TextIOWrapper(file, encoding, errors)
             for number, line in enumerate(self._tail_lines(lines), start=1):
-                if len(line) == MAX_INPUT_BYTES:
+                if len(line) == MAX_INPUT_BYTES and not self.split_long:
                     raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} characters")
                 yield line if line.isascii() and "\0" not in line else self._clean_line(line, number)
 
     def _tail_lines(self, lines: io.TextIOWrapper) -> Iterator[str]:
         """Yield lines, holding back an incomplete last line while the file may still grow."""
         partial = ""
-        while True:
+        while self._deadline is None or _is_readable_by(lines, self._deadline):
             line = lines.readline(MAX_INPUT_BYTES - len(partial))
             partial += line
             if line.endswith("\n") or len(partial) == MAX_INPUT_BYTES:
@@ -119,6 +128,20 @@ class LogLines:
         if decoded != line and self.fallback_line is None:
             self.fallback_line = number
         return decoded
+
+
+def _is_readable_by(pipe: io.TextIOWrapper, deadline: float) -> bool:
+    """Wait until a pipe has data or is closed. Return False at the deadline, or if pipes cannot be polled."""
+    import select
+
+    remaining = deadline - time.monotonic()
+    try:
+        return remaining > 0 and bool(select.select([pipe], [], [], remaining)[0])
+    except io.UnsupportedOperation:
+        # An in-memory stream never blocks.
+        return True
+    except OSError:
+        return False
 
 
 def _detect_encoding(prefix: bytes) -> str:

@@ -181,13 +181,17 @@ class McpTools:
             fails=REPAIR_HINT,
         )
 
-    async def check_log(self, adapter: str, log: str) -> ToolAnswer:
+    async def check_log(self, adapter: str, log: str | list[str], clock_skew: str | None = None) -> ToolAnswer:
         """Check that the log of a program, written in any language, conforms to a model. adapter is a Python file that
-        translates each log line into a step of the model."""
+        translates each log line into a step of the model. log is a file, or several to merge by timestamp; clock_skew,
+        such as 50ms, is how far their clocks may differ."""
+        files = map(self.project.resolve_file, [log] if isinstance(log, str) else log)
+        skew_flags = [] if clock_skew is None else [f"--clock-skew={clock_skew}"]
         return await self._run(
-            ["check-log", self.project.resolve_model(adapter), self.project.resolve_file(log)],
+            ["check-log", self.project.resolve_model(adapter), *files, *skew_flags],
             good="the log conforms to the model",
             fails="the model forbids the line shown: decide whether the program or the model is wrong",
+            not_known="follow the hint: make the adapter read or ignore the skipped line, or lower clock_skew",
         )
 
     async def receipt(self, model: str, tests: list[str] | None = None) -> ToolAnswer:

@@ -15,6 +15,22 @@ from quorate_reports.agents.limited_process import CommandOutcome, ToolLimits
 from quorate_reports.agents.server import server
 from quorate_reports.agents.tool_results import MAX_LINES
 
+ONE_TAKE = """\
+from quorate import Adapter, Bool, Model, action, require
+
+
+class Lock(Model):
+    held = Bool(init=False)
+
+    @action
+    def take(self):
+        require(not self.held)
+        self.held = True
+
+
+class Log(Adapter):
+    model = Lock
+"""
 TOOLS = {"check", "prove", "diff", "mutate", "explain", "check_log", "language_help", "new_model", "mend", "receipt"}
 
 
@@ -187,10 +203,17 @@ def test_every_tool_passes_only_options_that_its_command_accepts(project, quorat
     calls = {tool: {"model": "missing.py"} for tool in ("check", "explain", "mend", "prove", "mutate", "receipt")}
     calls["diff"] = {"old": "missing.py", "new": "missing.py"}
     calls["check_log"] = {"adapter": "missing.py", "log": "run.log"}
+    merged = {"adapter": "lock.py", "log": ["a.log", "b.log"]}
+    (project / "lock.py").write_text(ONE_TAKE)
+    for name, time in (("a.log", 1), ("b.log", 2)):
+        (project / name).write_text(f'{{"action": "take", "time": {time}}}\n')
 
     async def use(client):
         for tool, arguments in calls.items():
             assert "missing.py" in (await ask(client, tool, **arguments))["says"][0], tool
+        says = " ".join((await ask(client, "check_log", **merged, clock_skew="5ms"))["says"])
+        assert "line 1 of b.log is not a step" in says
+        assert "clock skew of 5 ms" in says
 
     with_client(server(project, ToolLimits()), use)
 

@@ -38,6 +38,8 @@ class Adapter:
     hidden: ClassVar[Sequence[str]] = ()
     logger: ClassVar[str | None] = None
     per: ClassVar[str | None] = None
+    log_file: str | None = None
+    """The path of the log file that this instance reads. Each file gets an instance of its own."""
     _convert_argument: ClassVar[Callable[[Any], Any]] = staticmethod(to_python)
     """The conversion from a value in data form to the argument that an action method receives."""
 
@@ -59,7 +61,8 @@ class Adapter:
 
         An event looks like `{"action": "take", "arguments": {"w": "w1"}, "state": {"charges": 0}}`; omit any unknown
         part. `line` is a dict if it is a JSON object or a log record with `extra` values, and otherwise a string. The
-        default implementation requires every line to be such an event already.
+        default implementation requires every line to be such an event already. Add `"time"` if the line has its
+        timestamp in an unusual place.
         """
         if not isinstance(line, Mapping):
             hint = "define observe(line) to return a dict with action, arguments and state, or None"
@@ -107,8 +110,8 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
     require_adapter_class(adapter)
     model = as_model_instance(adapter.model)
     actions = [action.name for action in model.actions if action.kind != "init"]
-    # An action may be named `per`, because only adapters for logs use that attribute.
-    reserved = {*dir(Adapter), *Adapter.__annotations__} - {"per"}
+    # An action may be named `per` or `log_file`, because only adapters for logs use those attributes.
+    reserved = {*dir(Adapter), *Adapter.__annotations__} - {"per", "log_file"}
     implemented = [name for name in actions if name not in reserved and callable(getattr(adapter, name, None))]
     if not implemented:
         hint = f"add methods such as {join_names(actions[:3])}"

@@ -14,11 +14,13 @@ class UnboundIdError(Exception):
 
 
 def is_program_id(kind: NodeType, value: Any) -> bool:
-    """Return True if `value` can be a program id. A node-like name such as `w9` counts as a typo, not as an id."""
+    """Return True if `value` can be a program id. A node-like name such as `w9` counts as a typo, not as an id, except
+    for `w0` in a program that counts from zero."""
     if not isinstance(value, str | int) or isinstance(value, bool):
         return False
     text = str(value)
-    return not (text.startswith(kind.prefix) and text.removeprefix(kind.prefix).isdecimal())
+    number = text.removeprefix(kind.prefix)
+    return not (text.startswith(kind.prefix) and number.isdecimal() and number != "0")
 
 
 def parse_node_name(kind: NodeType, value: Any) -> str | None:
@@ -36,19 +38,24 @@ class IdBindings:
         self.nodes: dict[NodeType, dict[str, str]] = {}
 
     def bind(self, kind: NodeType, value: Any) -> str | None:
-        """Return the node for an id, binding a free one on first use. Raises ParameterError if none is free."""
+        """Return the node for an id, binding a free one on first use. Two ids never share a node: an id that is a
+        node's name gets that node only if it is free. Raises ParameterError if there is no node for the id."""
         table, name = self.nodes.setdefault(kind, {}), resolve_node_name(kind, value)
-        if name is not None:
-            return table.setdefault(name, name)
-        if not is_program_id(kind, value):
+        if name is None and not is_program_id(kind, value):
             return None
-        if str(value) not in table:
-            free = [name for name in map(kind.label, range(kind.n)) if name not in table.values()]
+        key = str(value) if name is None else name
+        if key not in table:
+            free = [node for node in map(kind.label, range(kind.n)) if node not in table.values()]
             if not free:
                 message = f"no {kind.describe()} node is left for {value}; the model has {kind.n}: {self}"
                 raise ParameterError(message, hint="use fewer ids, or give the model more nodes")
-            table[str(value)] = free[0]
-        return table[str(value)]
+            if name is not None and name not in free and not kind.symmetric:
+                message = f"{value} names a {kind.describe()} node that is already bound to another id: {self}"
+                raise ParameterError(
+                    message, hint="translate every id to a node name, since the nodes are not symmetric"
+                )
+            table[key] = key if key in free else free[0]
+        return table[key]
 
     def __str__(self) -> str:
         pairs = [(name, key) for table in self.nodes.values() for key, name in table.items() if key != name]

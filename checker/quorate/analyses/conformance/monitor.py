@@ -201,33 +201,36 @@ class RuntimeMonitor:
         if call_id is not None and self.failure is None:
             del self._slots[call_id]
 
-    def advance(self, event: Event, slot: int | None) -> None:
-        """Advance over a completed step, or over the return of the call in `slot`. Set `failure` if it is forbidden."""
+    def advance(self, event: Event, slot: int | None, *, diagnose: bool = True) -> bool:
+        """Advance over a completed step, or over the return of the call in `slot`. If it is forbidden, return False
+        and, with `diagnose`, set `failure`."""
         if self.dfa.has_ids:
             event = self._interpret(event)
-        position, history = self.position, []
+        position = self.position
+        history: list[tuple[Position, Event, int | None]] = []
         for part in self._split_event(event) if event.state else (event,):
             try:
                 after = self._next_position(position, part, slot)
             except UnboundIdError:
                 self._enable_id_binding()
-                self.advance(event, slot)
-                return
+                return self.advance(event, slot, diagnose=diagnose)
             except TooManyOrdersError:
                 after = self._backtrack(position, part, slot)
-                if after is None:
+                if after is None and diagnose:
                     self._history += history
                     self._reject_after_backtracking(position, part if history else event)
-                    return
+                    return False
             if after is None:
-                self.failure = self.dfa.interpreter.diagnose(self.possible_states(slot), event, self.event_count)
-                return
+                if diagnose:
+                    self.failure = self.dfa.interpreter.diagnose(self.possible_states(slot), event, self.event_count)
+                return False
             history.append((position, part, slot))
             position, slot = after, None
         self._history += history
         self.position = position
         self.event_count += 1
         self.dfa.taken_actions.add(event.action)
+        return True
 
     @cached_property
     def _search(self) -> LinearizationSearch:
@@ -268,7 +271,7 @@ class RuntimeMonitor:
     def _enable_id_binding(self) -> None:
         """Start binding program ids. Nodes that earlier events named directly stay bound to themselves."""
         self.dfa.has_ids, self.dfa.interpreter.parse_node = True, resolve_node_name
-        for _, event, _ in self._history:
+        for event in (*(event for _, event, _ in self._history), *as_config_set(self.position).calls.values()):
             self._interpret(event)
 
     def _split_event(self, event: Event) -> tuple[Event, ...]:

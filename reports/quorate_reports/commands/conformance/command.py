@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 import time
 from collections.abc import Callable
@@ -10,11 +11,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import Exit, join_names
+from quorate.data.errors import Exit, UsageError, join_names
 from quorate.data.reasons.conformance import describe_rejection
 from quorate.host.files import portable_path
-from quorate.host.input import LogLines
-from quorate.language.model import as_model_instance
 from quorate.language.state import value_to_data
 from quorate_reports.cli.options import (
     TextOrJson,
@@ -24,36 +23,45 @@ from quorate_reports.cli.options import (
     quiet_option,
     report_format,
     shell_command,
+    variadic_argument,
 )
 from quorate_reports.cli.progress import LIVE_INTERVAL, PLAIN_INTERVAL, StatusLine
+from quorate_reports.commands.conformance.log_summary import log_summary_data, write_log_summary
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
-from quorate_reports.text.values import format_call, printable, variable_lines
+from quorate_reports.text.values import format_call, format_value, printable, variable_lines
 from quorate_reports.text.wording import format_duration, pluralize
 
 if TYPE_CHECKING:
     from quorate.analyses.conformance.adapter import Adapter
     from quorate.analyses.conformance.event import ConformanceFailure, Event
     from quorate.analyses.conformance.inferred_steps import LogExplanation
+    from quorate.analyses.conformance.logs.log_check import LogResult
     from quorate.analyses.conformance.logs.trace_validation import ConformingLog, LogVerdict
     from quorate.language.state import Transition
 
 MAX_LINE_CHARS = 200
 """Longer log lines are truncated in the report."""
-MAX_SKIPPED_LINE_CHARS = 100
 
 
 @dataclass(frozen=True)
 class CheckLogOptions:
     """Check whether a program's log is a behavior of the model; if not, show the first line that the model rejects.
 
-    Exit code: 0 the log conforms, 12 it does not, 2 the log cannot be read, 150 the adapter or its model does not load,
-    151 a line uses actions, variables or values that the model does not have, 255 internal error.
+    Exit code: 0 the log conforms, 12 it does not, 20 inconclusive, 2 the log cannot be read or is not in time order,
+    150 the adapter or its model does not load, 151 a line uses actions, variables or values that the model does not
+    have, 255 internal error.
     """
 
     adapter: str = argument(
         "ADAPTER", "The adapter that maps the log to a model: FILE.py, FILE.py:NAME or pkg.mod:NAME."
     )
     log: Path = argument("LOG", "The log file, which may be .gz, or - for standard input.", type=Path)
+    more_logs: tuple[str, ...] = variadic_argument("MORE", "Further log files; all are merged by timestamp.")
+    clock_skew: str | None = option(
+        "--clock-skew",
+        "Allow events of different files in either order if they are at most TIME apart (0, 50ms).  [default: 10ms]",
+        metavar="TIME",
+    )
     from_the_middle: bool = option(
         "--from-the-middle", "Allow the log to start in any reachable state of the model.", default=False
     )
@@ -81,26 +89,27 @@ class CheckLogCommand:
         errors: TextPage,
         interrupted: Callable[[], bool] | None = None,
     ) -> None:
-        from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
-        from quorate.analyses.conformance.logs.reader import LogReader
+        from quorate.analyses.conformance.logs.log_check import LogCheck
         from quorate.analyses.conformance.logs.step_statistics import LogStatsCollector
+        from quorate.analyses.conformance.logs.timestamps import DEFAULT_CLOCK_SKEW
 
-        self.options, self.adapter, self.reproduce, self.page, self.errors = options, adapter, reproduce, page, errors
-        self.interrupted = interrupted or (lambda: False)
-        self.model, self.lines = as_model_instance(adapter.model), self._open_log()
-        self.mapper = LogIdMapper(self.model, adapter.per)
-        self.reader = LogReader(adapter(), self.lines, str(options.log), self.mapper)
-        self.stats = LogStatsCollector()
+        self.options, self.reproduce, self.page, self.errors = options, reproduce, page, errors
+        self.check = LogCheck(
+            adapter,
+            [options.log, *map(Path, options.more_logs)],
+            DEFAULT_CLOCK_SKEW if options.clock_skew is None else _parse_skew(options.clock_skew),
+            interrupted or (lambda: False),
+            from_the_middle=options.from_the_middle,
+            follow=options.follow,
+        )
+        self.model, self.mapper, self.stats = self.check.model, self.check.mapper, LogStatsCollector()
 
     def run(self) -> int:
-        """Validate the log, write the report, and return 0 if the log conforms or 12 if it does not."""
-        from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
-        from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
-        from quorate.analyses.conformance.logs.unknown_start import reachable_states
+        """Validate the log, write the report, and return the exit code."""
+        from quorate.analyses.conformance.logs.trace_validation import ConformingLog
 
-        options, model, lines = self.options, self.model, self.lines
+        options = self.options
         live_line = StatusLine(sys.stderr, width=self.errors.width)
-        start = reachable_states(model, self.interrupted) if options.from_the_middle else ()
         progress = None if options.quiet else LogProgress(live_line)
 
         def on_event(event: Event, state_count: int) -> None:
@@ -110,39 +119,41 @@ class CheckLogCommand:
                 progress(event)
 
         try:
-            verdict = validate_log(
-                model,
-                insert_begin_events(self.reader),
-                hidden=self.adapter.hidden,
-                start=start,
-                explain=options.explain,
-                interrupted=self.interrupted,
-                on_event=on_event,
-            )
+            verdict = self.check.run(explain=options.explain, on_event=on_event)
         finally:
             live_line.clear()
-        if lines.fallback_line is not None:
-            text = f"line {lines.fallback_line} of the log is not UTF-8 and was read as Windows-1252"
-            self.errors.line(("note: ", WARN), text)
+        result = self.check.result(verdict)
+        for file in self.check.files:
+            if file.fallback_line is not None:
+                name = file.path if options.more_logs else "the log"
+                text = f"line {file.fallback_line} of {name} is not UTF-8 and was read as Windows-1252"
+                self.errors.line(("note: ", WARN), text)
         if options.is_json:
-            data = {**self.to_data(type(model).__name__, verdict), "reproduce": self.reproduce}
+            data = {**self.to_data(type(self.model).__name__, verdict), "reproduce": self.reproduce}
             self.page.verbatim(json.dumps(data, indent=2, ensure_ascii=False))
-        else:
-            if isinstance(verdict, ConformingLog):
-                self._write_success(verdict)
-            else:
-                self._write_failure(verdict)
-            self._write_slicing_caveat(verdict)
-            self._write_unused_lines()
-            self.page.verbatim(f"reproduce: {self.reproduce}")
-        return int(Exit.HOLDS if isinstance(verdict, ConformingLog) else Exit.SAFETY)
+            return int(result.exit_code)
+        if result.exit_code == Exit.INCONCLUSIVE:
+            self._write_doubt(result, verdict)
+        if not isinstance(verdict, ConformingLog):
+            self._write_failure(verdict)
+        elif result:
+            self._write_success(verdict)
+        self._write_slicing_caveat(verdict)
+        write_log_summary(self.page, self.check, conforms=bool(result))
+        self.page.verbatim(f"reproduce: {self.reproduce}")
+        return int(result.exit_code)
 
-    def _open_log(self) -> LogLines:
-        """Open the log. With `--follow`, Ctrl-C acts as the end of the file, so the check still reports a verdict."""
-        if not self.options.follow:
-            return LogLines(self.options.log)
-        until, self.interrupted = self.interrupted, lambda: False
-        return LogLines(self.options.log, until)
+    def _write_doubt(self, result: LogResult, verdict: LogVerdict) -> None:
+        from quorate.analyses.conformance.logs.trace_validation import ConformingLog
+
+        self.page.line(("inconclusive: ", WARN), printable(str(result.reason)))
+        if isinstance(verdict, ConformingLog):
+            self.page.line(f"the other lines are a behavior of the model: {pluralize(verdict.event_count, 'event')}")
+        merged = self.check.merged
+        if merged is not None and merged.gave_up:
+            self.page.line(("hint: ", DIM), "lower --clock-skew if the clocks allow it, or check a shorter log")
+        else:
+            self.page.line(("hint: ", DIM), "repair or remove the line, or make observe translate it or return None")
 
     def on_event_accepted(self, state_count: int) -> None:
         """Let a subclass record the number of possible states after each accepted event."""
@@ -151,18 +162,14 @@ class CheckLogCommand:
         """Return the JSON report for a verdict; `model` is the model's name."""
         from quorate.analyses.conformance.logs.trace_validation import ConformingLog
 
-        conforms = isinstance(verdict, ConformingLog)
+        result = self.check.result(verdict)
         body = self._success_data(verdict) if isinstance(verdict, ConformingLog) else self._failure_data(verdict)
-        return {"model": model, "log": str(self.options.log), "conforms": conforms, **body, **self._log_stats(verdict)}
-
-    def _log_stats(self, verdict: LogVerdict) -> dict[str, Any]:
-        """Return the log's line counts, its mapping of IDs to model nodes, and its per-action statistics."""
-        skipped = [{"line": line.number, "text": line.text} for line in self.reader.skipped]
+        doubt = result.reason if result.exit_code == Exit.INCONCLUSIVE else None
+        head = {"model": model, "log": str(self.options.log), "conforms": bool(result), "inconclusive": doubt}
         return {
-            "lines": self.reader.line_count,
-            "silent": self.reader.ignored,
-            "skips": self.reader.skips,
-            "skipped": skipped,
+            **head,
+            **body,
+            **log_summary_data(self.check),
             "names": self._ids_by_node(verdict),
             "seen": {name: {"count": s.count, "seconds": s.median} for name, s in self.stats.by_action.items()},
         }
@@ -181,11 +188,11 @@ class CheckLogCommand:
             "nodes": verdict.node_count,
         }
 
-    @staticmethod
-    def _failure_data(verdict: ConformanceFailure) -> dict[str, Any]:
+    def _failure_data(self, verdict: ConformanceFailure) -> dict[str, Any]:
         step = verdict.closest
         return {
             "events": verdict.event_count,
+            "file": self.check.reader_of(verdict.event.line).name,
             "line": verdict.event.line,
             "event": verdict.event.text,
             "action": verdict.event.action,
@@ -226,20 +233,9 @@ class CheckLogCommand:
             if shared:
                 self.page.line((f"not checked: interference between {kind} nodes through {join_names(shared)}", WARN))
 
-    def _write_unused_lines(self) -> None:
-        reader = self.reader
-        if reader.ignored:
-            self.page.line(
-                (f"the adapter ignored {pluralize(reader.ignored, reader.unit)} of {reader.line_count:,}", DIM)
-            )
-        if reader.skips:
-            shown = f" (first {len(reader.skipped)} shown)" if reader.skips > len(reader.skipped) else ""
-            self.page.line((f"skipped {pluralize(reader.skips, 'line')} that the adapter cannot read{shown}:", WARN))
-            for line in reader.skipped:
-                self.page.verbatim(printable(f"{line.number}: {line.text[:MAX_SKIPPED_LINE_CHARS]}"), indent=4)
-
     def _write_failure(self, verdict: ConformanceFailure) -> None:
-        page, event, node, unit = self.page, verdict.event, verdict.node_id, self.reader.unit
+        page, event, node = self.page, verdict.event, verdict.node_id
+        unit = self.check.reader_of(event.line).unit
         after = f", after {pluralize(verdict.event_count, 'event')}"
         page.line(
             (f"{unit} {event.line} is not a step of the model", BAD), after if node is None else f" for {node}{after}"
@@ -297,7 +293,15 @@ class CheckLogCommand:
             for name in verdict.mismatched:
                 for line in variable_lines(name, state[name], page.width - 8):
                     page.verbatim(line, indent=8)
-                page.verbatim(printable(f"the log has {verdict.event.state[name]!r}"), indent=8)
+                page.verbatim(printable(f"the log has {format_value(verdict.event.state[name])}"), indent=8)
+
+
+def _parse_skew(text: str) -> float:
+    """Parse a duration that, unlike a time limit, may be zero or given in milliseconds or microseconds."""
+    match = re.fullmatch(r"(\d+\.?\d*|\.\d+) ?(us|ms|s|m|)", text.strip())
+    if match is None:
+        raise UsageError(f"--clock-skew cannot be {text}", hint="give a duration such as 0, 500us, 50ms or 2s")
+    return float(match[1]) * {"us": 1e-6, "ms": 1e-3, "m": 60}.get(match[2], 1)
 
 
 def _step_args(step: Transition) -> dict[str, Any]:

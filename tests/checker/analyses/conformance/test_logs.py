@@ -11,7 +11,8 @@ from quorate import Adapter, Bool, Int, Map, Model, Node, Var, action, require
 from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
 from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
 from quorate.analyses.conformance.logs.reader import LogReader
-from quorate.analyses.conformance.logs.step_statistics import LoggedActionStats, LogStatsCollector, parse_timestamp
+from quorate.analyses.conformance.logs.step_statistics import LoggedActionStats, LogStatsCollector
+from quorate.analyses.conformance.logs.timestamps import LogClock
 from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
 from quorate.analyses.conformance.logs.unknown_start import reachable_states
 from quorate.data.errors import ParameterError, UsageError
@@ -219,8 +220,8 @@ def test_non_json_lines_are_skipped_or_rejected(lines, skipped):
     else:
         result, reader = answer(Drawer(), lines)
         assert isinstance(result, ConformingLog)
-        assert [line.number for line in reader.skipped] == skipped
-        assert result.event_count + reader.skips == reader.line_count
+        assert [line.number for line in reader.skipped.shown] == skipped
+        assert result.event_count + reader.skipped.count == reader.line_count
 
 
 class Words(Adapter):
@@ -298,12 +299,12 @@ def test_otlp_spans_agree_with_brute_force(indent):
     ],
 )
 def test_timestamp_parsing(said, seconds):
-    assert parse_timestamp(said) == seconds
+    assert LogClock().find_time(said) == seconds
 
 
 def test_timestamp_without_time_zone_is_local_time():
     local = datetime(2024, 1, 15, 1, 0, 4, 500_000).timestamp()
-    assert parse_timestamp("2024-01-15 01:00:04,5 INFO [main] 12 drawers+01:00") == local
+    assert LogClock().find_time("2024-01-15 01:00:04,5 INFO [main] 12 drawers+01:00") == local
 
 
 def test_steps_are_counted_and_timed():

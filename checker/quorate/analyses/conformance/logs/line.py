@@ -17,7 +17,7 @@ from quorate.data.lenient_parsing import normalize_name
 STEP_KEYS = ("action", "arguments", "state")
 CONCURRENCY_KEYS = ("begins", "ends", "thread")
 """The additional keys that describe overlapping steps."""
-STEP_KEY_SET, ALLOWED_KEYS = {*STEP_KEYS}, {*STEP_KEYS, *CONCURRENCY_KEYS}
+STEP_KEY_SET, ALLOWED_KEYS = {*STEP_KEYS, "time"}, {*STEP_KEYS, *CONCURRENCY_KEYS, "time"}
 STANDARD_RECORD_FIELDS = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
 """The attributes of every `LogRecord`. Any other attribute was passed in `extra`."""
 JSON_OBJECT_START = re.compile(r'\s*\{\s*["}]')
@@ -86,8 +86,8 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
     Raises UsageError if `fields` is malformed."""
     if fields is None:
         return None
-    if not is_mapping(fields) or not fields or not fields.keys() <= ALLOWED_KEYS:
-        hint = f"make observe return None, or a dict with only these keys and {', '.join(CONCURRENCY_KEYS)}"
+    if not is_mapping(fields) or not fields.keys() <= ALLOWED_KEYS or len(fields) == ("time" in fields):
+        hint = f"make observe return None, or a dict with only these keys and {', '.join(CONCURRENCY_KEYS)}, time"
         raise UsageError(f"expected an object with the keys {', '.join(STEP_KEYS)}", hint=hint)
     action, arguments, state = fields.get("action"), fields.get("arguments") or {}, fields.get("state") or {}
     if not (isinstance(action, str | None) and is_mapping(arguments) and is_mapping(state)):

@@ -2,19 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable
 from dataclasses import dataclass
-from datetime import datetime
 from statistics import median
-from typing import Any
 
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.logs.line import LogEvent
 
-TIMESTAMP_KEYS = ("time", "timestamp", "@timestamp", "ts", "t")
-ISO_TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
 MAX_SAMPLES = 10_000
 """The most durations that are recorded per action."""
 
@@ -53,18 +48,3 @@ class LogStatsCollector:
             action: LoggedActionStats(count, median(self._samples[action]) if self._samples[action] else None)
             for action, count in self._counts.most_common()
         }
-
-
-def parse_timestamp(line: Any) -> float | None:
-    """Return a line's timestamp in seconds, read from a number or from ISO 8601 text, or None if it has none."""
-    value = next((line[name] for name in TIMESTAMP_KEYS if name in line), None) if isinstance(line, Mapping) else line
-    if isinstance(value, int | float) and not isinstance(value, bool):
-        return float(value)
-    match = ISO_TIMESTAMP.search(value) if isinstance(value, str) else None
-    if match is None:
-        return None
-    try:
-        return datetime.fromisoformat(match[0]).timestamp()
-    except ValueError:
-        # For example a leap second, or Go's zero time. Timestamps are only used for statistics.
-        return None

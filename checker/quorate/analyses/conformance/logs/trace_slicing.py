@@ -105,7 +105,7 @@ class SlicingMonitor:
             self._group_of[node] = group
         return group
 
-    def _advance_slices(self, node: Hashable, advance: Callable[[], None]) -> None:
+    def _advance_slices(self, node: Hashable, advance: Callable[[], object]) -> None:
         """Call `advance` with the monitor positioned at one node's slice, or at each group if `node` is None."""
         if node is not None:
             old_group = self._find_group(node)
