@@ -178,7 +178,7 @@ class AllHistories(Model):
 class AllHistoriesInSlots(AllHistories):
     """A value type so wide that the configurations do not fit a bit set."""
 
-    atomic = linearizable(AllHistories.Client, Int(0, 20, init=0), capacity=20)
+    atomic = linearizable(AllHistories.Client, Int(0, 20, init=0), capacity=32)
 
 
 @functools.cache
