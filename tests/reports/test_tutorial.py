@@ -8,6 +8,7 @@ import re
 import shlex
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ PAGES = [
     "how-to/conformance-testing.md",
     "how-to/simulation-testing.md",
     "how-to/validate-logs.md",
+    pytest.param("how-to/test-a-cluster.md", marks=pytest.mark.skipif(not find_spec("pysyncobj"), reason="dev extra")),
     "how-to/random-simulation.md",
     "how-to/coding-agents.md",
     "how-to/prove-invariants.md",

@@ -75,7 +75,7 @@ async def test_tasks_locked():
 
 @schedules(Bank)
 async def test_connection_has_a_descriptor():
-    """Clients poll it. On Windows the pair of sockets behind it has to bind and connect."""
+    """Clients poll it to detect a closed connection."""
     async with await asyncio.start_server(lambda _, writer: writer.close(), "shop", 80):
         _, writer = await asyncio.open_connection("shop", 80)
         assert writer.get_extra_info("socket").fileno() > 0
