@@ -9,6 +9,7 @@ from __future__ import annotations
 import random
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
+from itertools import combinations, islice
 from typing import NamedTuple
 
 from quorate.analyses.conformance.simulation.threads.preemption_pool import (
@@ -30,6 +31,7 @@ SHRINK_VALUE_LIMIT = 10
 """The shrinker only tries replacement values below this limit."""
 MAX_SINGLE_DELAYS = 20
 """The number of choice points at which the shrinker tries a delay in place of preemptions."""
+MAX_PAIRS = 100
 RESERVED_CHOICES = 2
 """The positions in which earlier releases stored preemptions. Skipping them keeps their other schedules valid."""
 
@@ -129,8 +131,8 @@ def shrink(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
     return fewer if choices == fewer.choices else _drop_preemptions(Schedule(choices, fewer.preemptions), fails)
 
 
-def single_perturbations(schedule: Schedule, choice_points: int) -> Iterator[Schedule]:
-    """Yield schedules with one perturbation that may replace `schedule`: a delay, or a preemption at one of its points.
+def simple_schedules(schedule: Schedule, choice_points: int) -> Iterator[Schedule]:
+    """Yield schedules that may replace `schedule`: a single delay, or one or two preemptions at its points.
 
     Delays come first, because their replay commands survive most edits of the code.
     """
@@ -140,6 +142,9 @@ def single_perturbations(schedule: Schedule, choice_points: int) -> Iterator[Sch
     for preemption in schedule.preemptions:
         for thread in threads:
             yield Schedule((), (Preemption(thread, preemption.location, preemption.occurrence),))
+    if len(schedule.preemptions) > 2:
+        full = [Preemption(*preemption[:3]) for preemption in schedule.preemptions]
+        yield from (Schedule((), pair) for pair in islice(combinations(full, 2), MAX_PAIRS))
 
 
 def _drop_preemptions(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:

@@ -21,7 +21,7 @@ from quorate.analyses.conformance.simulation.choice_sequence import (
     ChoiceSequence,
     Schedule,
     shrink,
-    single_perturbations,
+    simple_schedules,
 )
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS
@@ -276,7 +276,7 @@ class ScheduleSearch:
 
         schedule = result.choices.schedule
         if schedule.preemptions:
-            schedule = next(filter(fails, single_perturbations(schedule, len(result.choices.values))), schedule)
+            schedule = next(filter(fails, simple_schedules(schedule, len(result.choices.values))), schedule)
         minimal = shrink(schedule, fails)
         # Confirm with the full callback budget, under which the run may terminate after all.
         confirmed = result if minimal == result.choices.schedule else self.run(minimal)

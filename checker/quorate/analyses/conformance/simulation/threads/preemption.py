@@ -81,7 +81,7 @@ class PreemptionInjector:
             elif points is not None:
                 progress.last_offsets.pop(id(frame), None)
                 if (point := points.entries.get(frame.f_lasti)) is not None:
-                    self._on_point(frame, point, progress)
+                    self._on_point(frame, points, point, progress)
         return points
 
     def on_instruction(self, frame: FrameType, points: CodePoints, offset: int) -> None:
@@ -91,12 +91,12 @@ class PreemptionInjector:
         previous, progress.last_offsets[id(frame)] = progress.last_offsets.get(id(frame)), offset
         for point in points.watched[offset]:
             if point.source is None or point.source == previous:
-                self._on_point(frame, point, progress)
+                self._on_point(frame, points, point, progress)
         progress.returned_from = points.code.co_name if offset in points.returns else ""
 
-    def _on_point(self, frame: FrameType, point: SwitchPoint, progress: _ThreadProgress) -> None:
+    def _on_point(self, frame: FrameType, points: CodePoints, point: SwitchPoint, progress: _ThreadProgress) -> None:
         scheduler = self._scheduler
-        if scheduler.atomic_depth:
+        if scheduler.atomic_depth or (points.is_stdlib and not self.index.serves_selected_code(frame)):
             return
         if progress.may_be_atomic:
             progress.may_be_atomic = any(is_atomic(caller.f_code) for caller in stack(frame))

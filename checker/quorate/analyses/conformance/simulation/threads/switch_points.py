@@ -6,6 +6,7 @@ The start of every call counts, because a C function may release the GIL before 
 from __future__ import annotations
 
 import dis
+import functools
 import re
 import sysconfig
 from collections import Counter
@@ -25,6 +26,8 @@ TEST_TOOLS = re.compile(
     r"_?(pytest_\w+|hypothesis\w*|xdist|execnet|coverage|time_machine|freezegun|debugpy|pydev\w*|distutils_hack)"
 )
 """The packages that, like the standard library, are preempted only if a test names them."""
+STDLIB_CONTAINERS = ("collections", "copy", "functools", "weakref", "_weakrefset")
+"""The standard library modules that are preempted by default, because their methods look atomic and are not."""
 CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX")
 RETURNS = ("RETURN_VALUE", "RETURN_CONST")
 RESUME_KIND_MASK, RESUME_AFTER_YIELD = 3, 1
@@ -51,6 +54,7 @@ class CodePoints:
     """The switch points of one code object, by bytecode offset."""
 
     code: CodeType
+    is_stdlib: bool = False
     entries: dict[int, SwitchPoint] = field(default_factory=dict)
     watched: dict[int, list[SwitchPoint]] = field(default_factory=dict)
     """The instructions that the tracer must report, with the points that directly precede each."""
@@ -64,29 +68,40 @@ class CodeIndex:
         self.packages = packages
         # Keyed by identity, because code objects from different files can be equal.
         self._points: dict[int, tuple[CodeType, CodePoints | None]] = {}
-        self._selected: dict[tuple[str, str], bool] = {}
 
     def lookup(self, frame: FrameType) -> CodePoints | None:
         """Return the switch points of the frame's code, or None if that code is never preempted."""
         code = frame.f_code
         entry = self._points.get(id(code))
         if entry is None:
-            key = code.co_filename, str(frame.f_globals.get("__name__") or Path(code.co_filename).stem)
-            if key not in self._selected:
-                self._selected[key] = self._is_selected(*key)
-            entry = self._points[id(code)] = code, find_switch_points(code, key[1]) if self._selected[key] else None
+            module = str(frame.f_globals.get("__name__") or Path(code.co_filename).stem)
+            points = find_switch_points(code, module) if self._is_selected(code.co_filename, module) else None
+            entry = self._points[id(code)] = code, points
         return entry[1]
+
+    def serves_selected_code(self, frame: FrameType | None) -> bool:
+        """Return whether a standard library frame runs on behalf of the code under test, not of `threading`, say."""
+        while frame is not None and (points := self.lookup(frame)) is not None:
+            if not points.is_stdlib:
+                return True
+            frame = frame.f_back
+        return False
 
     def _is_selected(self, file: str, module: str) -> bool:
         if is_in_packages(module, NEVER_PREEMPTED):
             return False
         if is_in_packages(module, self.packages):
             return True
-        if file.startswith("<"):
-            return module == "__main__"
-        path = Path(file).resolve()
-        is_stdlib = str(path).startswith(STDLIB_DIRS) and not {"site-packages", "dist-packages"} & set(path.parts)
-        return not is_stdlib and not TEST_TOOLS.fullmatch(module.partition(".")[0])
+        if _is_stdlib(file):
+            return is_in_packages(module, STDLIB_CONTAINERS)
+        return module == "__main__" if file.startswith("<") else not TEST_TOOLS.fullmatch(module.partition(".")[0])
+
+
+@functools.cache
+def _is_stdlib(file: str) -> bool:
+    path = Path(file).resolve()
+    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(path.parts)
+    return file.startswith("<frozen") or (str(path).startswith(STDLIB_DIRS) and not is_installed)
 
 
 def is_in_packages(module: str, packages: Collection[str]) -> bool:
@@ -94,8 +109,9 @@ def is_in_packages(module: str, packages: Collection[str]) -> bool:
 
 
 def find_switch_points(code: CodeType, module: str) -> CodePoints:
-    path, points, per_line = Path(code.co_filename), CodePoints(code), Counter[int]()
-    file = re.sub(r"[^\w.-]", "_", path.parent.name if path.name == "__init__.py" else path.name, flags=re.ASCII)
+    path, points, per_line = Path(code.co_filename), CodePoints(code, _is_stdlib(code.co_filename)), Counter[int]()
+    file_name = f"{path.parent.name}/{path.name}" if path.name == "__init__.py" else path.name
+    file = re.sub(r"[^\w.-]", "_", file_name.removesuffix("/__init__.py"), flags=re.ASCII)
     instructions = list(_without_prefixes(code))
     opnames = {instruction.offset: instruction.opname for instruction in instructions}
     jump_targets = set(dis.findlabels(code.co_code))
@@ -104,7 +120,7 @@ def find_switch_points(code: CodeType, module: str) -> CodePoints:
     def new_point(instruction: dis.Instruction) -> SwitchPoint:
         line = (instruction.positions and instruction.positions.lineno) or code.co_firstlineno
         per_line[line] += 1
-        return SwitchPoint(f"{file}:{line}.{per_line[line]}", f"{code.co_name}, {path.name}:{line}", module)
+        return SwitchPoint(f"{file}:{line}.{per_line[line]}", f"{code.co_name}, {file_name}:{line}", module)
 
     for instruction, following in zip(instructions, [*instructions[1:], instructions[-1]], strict=True):
         name, offset, positions = instruction.opname, instruction.offset, instruction.positions
