@@ -60,6 +60,13 @@ def after_class_call(box):
     box.n = Snapshot(box).n + 1
 
 
+def after_raising_call(box):
+    try:
+        {}.pop(box.n)
+    except LookupError as error:
+        box.n = error.args[0] + 1
+
+
 def in_loop(box):
     n = box.n
     for _ in (1, 2):
@@ -80,7 +87,7 @@ def under_lock(box):
         after_c_call(box)
 
 
-@pytest.mark.parametrize("increment", [after_c_call, after_class_call, in_loop])
+@pytest.mark.parametrize("increment", [after_c_call, after_class_call, after_raising_call, in_loop])
 def test_lost_update_is_found_where_cpython_can_switch(increment):
     assert f"{increment.__name__}, test_preemption.py:" in report(counting(increment))
 
@@ -124,9 +131,19 @@ def test_hot_loop_does_not_drown_a_rare_location():
     for occurrence in range(1, 2_000):
         pool.add(SwitchPoint("a.py:1.1", "", "a"), 1, occurrence)
     pool.add(SwitchPoint("a.py:2.1", "", "a"), 1, 1)
-    alone = [drawn[0] for drawn, has_delays in map(pool.draw, map(str, range(320))) if len(drawn) == 1 > has_delays]
-    # The documented bound is 1 / (16 s n) per run.
-    assert sum(preemption.location == "a.py:2.1" for preemption in alone) >= 320 / (16 * 2)
+    alone = [
+        drawn[0] for drawn, has_delays in map(pool.draw, map(str, range(320))) if len(drawn) == 1 and not has_delays
+    ]
+    # The documented bound is 1 / (32 s n) per run.
+    assert sum(preemption.location == "a.py:2.1" for preemption in alone) >= 320 / (32 * 2)
+
+
+def test_every_site_gets_a_run_of_its_own():
+    pool, locations = PreemptionPool(), {f"a.py:{line}.1" for line in range(100)}
+    for location in sorted(locations):
+        pool.add(SwitchPoint(location, "", "a"), 1, 1)
+    draws = map(pool.draw, map(str, range(300)))
+    assert {drawn[0].location for drawn, has_delays in draws if len(drawn) == 1 and not has_delays} == locations
 
 
 def test_finalizers_imports_and_the_collector_stay_out_of_runs(tmp_path, monkeypatch):

@@ -57,10 +57,8 @@ def forbidden_step():
 @schedules
 def deadlock():
     def nest(outer, inner):
-        with outer:
-            len(locks)
-            with inner:
-                pass
+        with outer, inner:
+            pass
 
     locks = Lock(), Lock()
     together(lambda: nest(*locks), lambda: nest(*reversed(locks)))

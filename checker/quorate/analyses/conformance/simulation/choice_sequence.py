@@ -9,7 +9,6 @@ from __future__ import annotations
 import random
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
-from itertools import combinations, islice
 from typing import NamedTuple
 
 from quorate.analyses.conformance.simulation.threads.preemption_pool import (
@@ -31,7 +30,8 @@ SHRINK_VALUE_LIMIT = 10
 """The shrinker only tries replacement values below this limit."""
 MAX_SINGLE_DELAYS = 20
 """The number of choice points at which the shrinker tries a delay in place of preemptions."""
-MAX_PAIRS = 100
+MAX_SHRINK_DRAWS = 200
+"""The number of random attempts to replace many preemptions with one or two."""
 RESERVED_CHOICES = 2
 """The positions in which earlier releases stored preemptions. Skipping them keeps their other schedules valid."""
 
@@ -131,20 +131,21 @@ def shrink(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:
     return fewer if choices == fewer.choices else _drop_preemptions(Schedule(choices, fewer.preemptions), fails)
 
 
-def simple_schedules(schedule: Schedule, choice_points: int) -> Iterator[Schedule]:
-    """Yield schedules that may replace `schedule`: a single delay, or one or two preemptions at its points.
+def simple_schedules(failing: ChoiceSequence) -> Iterator[Schedule]:
+    """Yield simple alternatives to a run with preemptions, which often depend on each other and so resist shrinking.
 
-    Delays come first, because their replay commands survive most edits of the code.
+    Single delays come first, because their replay commands survive most edits of the code.
     """
-    for index in range(min(choice_points, MAX_SINGLE_DELAYS)):
+    for index in range(min(len(failing.values), MAX_SINGLE_DELAYS)):
         yield Schedule([*[0] * index, DELAYS.index(MAX_PREEMPTION_DELAY)])
-    threads = sorted({preemption.thread for preemption in schedule.preemptions})
-    for preemption in schedule.preemptions:
+    threads = sorted({preemption.thread for preemption in failing.preemptions})
+    for preemption in failing.preemptions:
         for thread in threads:
             yield Schedule((), (Preemption(thread, preemption.location, preemption.occurrence),))
-    if len(schedule.preemptions) > 2:
-        full = [Preemption(*preemption[:3]) for preemption in schedule.preemptions]
-        yield from (Schedule((), pair) for pair in islice(combinations(full, 2), MAX_PAIRS))
+    for i in range(MAX_SHRINK_DRAWS if len(failing.preemptions) > 2 else 0):
+        preemptions, _ = failing.pool.draw(f"shrink {i}")
+        if 0 < len(preemptions) <= 2:
+            yield Schedule((), preemptions)
 
 
 def _drop_preemptions(schedule: Schedule, fails: Callable[[Schedule], bool]) -> Schedule:

@@ -276,7 +276,7 @@ class ScheduleSearch:
 
         schedule = result.choices.schedule
         if schedule.preemptions:
-            schedule = next(filter(fails, simple_schedules(schedule, len(result.choices.values))), schedule)
+            schedule = next(filter(fails, simple_schedules(result.choices)), schedule)
         minimal = shrink(schedule, fails)
         # Confirm with the full callback budget, under which the run may terminate after all.
         confirmed = result if minimal == result.choices.schedule else self.run(minimal)

@@ -34,7 +34,7 @@ Scenario = Callable[..., Any]
 
 
 @overload
-def schedules(  # type: ignore[overload-overlap]
+def schedules(
     adapter: type[Adapter] | None = ...,
     *,
     runs: int = ...,

@@ -36,6 +36,8 @@ class _ThreadProgress:
         self.last_offsets: dict[int, int] = {}
         """The last watched instruction of each frame, by the frame's identity."""
         self.returned_from = ""
+        self.calling: str | None = None
+        """The name that the thread is calling, until its next point."""
         self.may_be_atomic = True
 
 
@@ -90,8 +92,9 @@ class PreemptionInjector:
             return
         previous, progress.last_offsets[id(frame)] = progress.last_offsets.get(id(frame)), offset
         for point in points.watched[offset]:
-            if point.source is None or point.source == previous:
+            if not point.sources or previous in point.sources:
                 self._on_point(frame, points, point, progress)
+        progress.calling = points.callees.get(offset)
         progress.returned_from = points.code.co_name if offset in points.returns else ""
 
     def _on_point(self, frame: FrameType, points: CodePoints, point: SwitchPoint, progress: _ThreadProgress) -> None:
@@ -105,21 +108,23 @@ class PreemptionInjector:
         switches = scheduler.switches
         try:
             if scheduler.started_count and not scheduler.is_ending:
-                self._count_and_preempt(point, progress)
+                self._count_and_preempt(frame, point, progress)
             if point.loop is not None:
                 progress.loops.on_iteration(frame, point)
         finally:
             if switches != scheduler.switches:
                 _refresh_locals(frame, point)
 
-    def _count_and_preempt(self, point: SwitchPoint, progress: _ThreadProgress) -> None:
+    def _count_and_preempt(self, frame: FrameType, point: SwitchPoint, progress: _ThreadProgress) -> None:
         scheduler, pool, number = self._scheduler, self._pool, progress.thread.number
         occurrence = progress.occurrences[point.location] = progress.occurrences.get(point.location, 0) + 1
         if occurrence == 1:
             pool.reached_modules.add(point.module)
         # CPython keeps the GIL when a Python function returns directly to its Python caller.
         keeps_gil = point.callee == progress.returned_from
-        if not keeps_gil and scheduler.next_wakeup() <= scheduler.clock.now + MAX_PREEMPTION_DELAY:
+        # The entry of a function is equivalent to the start of its call.
+        is_duplicate, progress.calling = progress.calling == frame.f_code.co_name, None
+        if not (keeps_gil or is_duplicate) and scheduler.next_wakeup() <= scheduler.clock.now + MAX_PREEMPTION_DELAY:
             pool.add(point, number, occurrence)
         seconds = scheduler.choices.choose_preemption(number, point, occurrence)
         if seconds:

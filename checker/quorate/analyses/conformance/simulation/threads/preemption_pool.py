@@ -4,8 +4,10 @@ As in PCT (Burckhardt et al., A Randomized Scheduler with Probabilistic Guarante
 preempts at a few points that are drawn in advance. PCT draws uniformly from all executed steps, which favors hot loops.
 Here a site (a location in one thread) is drawn first, and then one of its occurrences.
 
-With s sites in the pool, a given point at a site with n occurrences is drawn with probability p >= 1 / (4 s n). A run
-consists of exactly that preemption with probability at least p / 4, and of a given pair with at least p p' / 4.
+With s sites in the pool, a given point at a site with n occurrences is drawn with probability p >= 1 / (4 s n). A
+random run has only that preemption with probability at least p / 4, and only a given pair with at least p p' / 4.
+
+Most races need one preemption, so half of the runs sweep instead, until every site has had a run of its own.
 """
 
 from __future__ import annotations
@@ -20,8 +22,14 @@ MAX_PREEMPTION_DELAY = 0.1
 """The longest time that a runnable thread is descheduled, in seconds. This is realistic for a busy machine."""
 MANY = 20
 """The most preemptions in a run. Beyond two they are shorter, so that their total does not trigger timeouts."""
+MAX_PURE_SWEEP = 300
+"""With more sites left to sweep, a sweep would crowd out delays and faults, so its runs include them."""
 RUN_KINDS = ((0, True), (1, False), (1, False), (1, True), (2, False), (2, True), (MANY, False), (MANY, True))
 """The equally likely kinds of run: the number of preemptions, and whether delays and faults are also injected."""
+
+
+Site = tuple[int, str]
+"""A thread number and a location."""
 
 
 class Preemption(NamedTuple):
@@ -45,8 +53,9 @@ class PreemptionPool:
         """The reasons why threads could not be preempted."""
         self.has_busy_wait = False
         """True once a run without threads has spun. Later runs are then traced from their start."""
-        self._sites: dict[tuple[int, str], dict[int, None]] = {}
-        self._sites_by_module: dict[str, list[tuple[int, str]]] = {}
+        self._sites: dict[Site, dict[int, None]] = {}
+        self._sites_by_module: dict[str, list[Site]] = {}
+        self._unswept: dict[str, list[Site]] = {}
 
     def add(self, point: SwitchPoint, thread: int, occurrence: int) -> None:
         """Record a point at which another thread could have run."""
@@ -56,6 +65,7 @@ class PreemptionPool:
                 return
             self._sites[site] = {}
             self._sites_by_module.setdefault(point.module, []).append(site)
+            self._unswept.setdefault(point.module, []).append(site)
         self._sites[site][occurrence] = None
 
     def draw(self, seed: str) -> tuple[list[Preemption], bool]:
@@ -63,6 +73,13 @@ class PreemptionPool:
         if not self._sites:
             return [], True
         rng = random.Random(f"preemptions {seed}")
+        if self._unswept and rng.getrandbits(1):
+            module = rng.choice(list(self._unswept))
+            sites = self._unswept[module]
+            site = sites.pop(rng.randrange(len(sites)))
+            if not sites:
+                del self._unswept[module]
+            return [Preemption(*site, min(self._sites[site]))], sum(map(len, self._unswept.values())) > MAX_PURE_SWEEP
         count, has_delays = rng.choice(RUN_KINDS)
         seconds = MAX_PREEMPTION_DELAY if count < MANY else 2 * MAX_PREEMPTION_DELAY / MANY
         count = min(count, 3 + len(self._sites) // 8)

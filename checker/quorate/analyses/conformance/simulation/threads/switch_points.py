@@ -28,7 +28,7 @@ TEST_TOOLS = re.compile(
 """The packages that, like the standard library, are preempted only if a test names them."""
 STDLIB_CONTAINERS = ("collections", "copy", "functools", "weakref", "_weakrefset")
 """The standard library modules that are preempted by default, because their methods look atomic and are not."""
-CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX")
+CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX", "BEFORE_WITH")
 RETURNS = ("RETURN_VALUE", "RETURN_CONST")
 RESUME_KIND_MASK, RESUME_AFTER_YIELD = 3, 1
 """The argument of RESUME. Resuming after `await` or `yield from` has a higher value and keeps the GIL."""
@@ -41,8 +41,8 @@ class SwitchPoint(NamedTuple):
     """The identifier in replay strings: file name, line, and position among the points of that line."""
     label: str
     module: str
-    source: int | None = None
-    """The offset of the instruction that must precede the point, if other paths also lead there."""
+    sources: Collection[int] = ()
+    """If other paths also lead to the point, the offsets of the instructions of which one must precede it."""
     callee: str | None = None
     """For the return from a call, the name that was called."""
     loop: str | None = None
@@ -58,6 +58,8 @@ class CodePoints:
     entries: dict[int, SwitchPoint] = field(default_factory=dict)
     watched: dict[int, list[SwitchPoint]] = field(default_factory=dict)
     """The instructions that the tracer must report, with the points that directly precede each."""
+    callees: dict[int, str | None] = field(default_factory=dict)
+    """The name that each call instruction calls, if any."""
     returns: set[int] = field(default_factory=set)
 
 
@@ -114,7 +116,7 @@ def find_switch_points(code: CodeType, module: str) -> CodePoints:
     file = re.sub(r"[^\w.-]", "_", file_name.removesuffix("/__init__.py"), flags=re.ASCII)
     instructions = list(_without_prefixes(code))
     opnames = {instruction.offset: instruction.opname for instruction in instructions}
-    jump_targets = set(dis.findlabels(code.co_code))
+    jump_targets = {instruction.offset for instruction in dis.get_instructions(code) if instruction.is_jump_target}
     loaded_names: dict[object, str] = {}
 
     def new_point(instruction: dis.Instruction) -> SwitchPoint:
@@ -134,16 +136,21 @@ def find_switch_points(code: CodeType, module: str) -> CodePoints:
             points.returns.add(offset)
             points.watched.setdefault(offset, [])
         elif name in CALLS:
+            callee = loaded_names.pop(start, None)
             points.watched.setdefault(offset, []).append(new_point(instruction))
-            source = offset if following.offset in jump_targets else None
-            point = new_point(instruction)._replace(source=source, callee=loaded_names.pop(start, None))
+            points.callees[offset] = callee
+            sources = [offset] if following.offset in jump_targets else []
+            point = new_point(instruction)._replace(sources=sources, callee=callee)
             points.watched.setdefault(following.offset, []).append(point)
+        elif name == "PUSH_EXC_INFO" and points.callees:
+            # A call can also end with an exception.
+            points.watched.setdefault(offset, []).append(new_point(instruction)._replace(sources=points.callees))
         elif "JUMP_BACKWARD" in name and not name.endswith("NO_INTERRUPT"):
             loop = "for" if opnames[instruction.argval] == "FOR_ITER" else "while"
             points.watched.setdefault(offset, [])
             # Watch the next instruction too, to notice a conditional jump that is not taken.
             points.watched.setdefault(following.offset, [])
-            point = new_point(instruction)._replace(source=offset, loop=loop)
+            point = new_point(instruction)._replace(sources=[offset], loop=loop)
             points.watched.setdefault(instruction.argval, []).append(point)
     return points
 

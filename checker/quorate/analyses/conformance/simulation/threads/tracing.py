@@ -132,7 +132,7 @@ class _ThreadTrace:
                 frame.f_trace, frame.f_trace_opcodes = original, False
         self._running.clear()
 
-    def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:
+    def _on_call(self, frame: FrameType, event: Any, argument: Any) -> Any:
         inner = None
         if self._outer is not None:
             inner = self._outer(frame, event, argument)
