@@ -12,11 +12,15 @@ import sys
 import threading
 import time
 import traceback
+from contextlib import suppress
 from functools import partial
 
 import pytest
+import redis
 
 from quorate import Machine, UsageError, schedules
+from quorate.analyses.conformance.simulation.threads.scheduler import NO_PREEMPTION
+from quorate.analyses.conformance.simulation.virtual_time import real_function
 
 pytestmark = pytest.mark.slow_after_first
 
@@ -185,6 +189,21 @@ def test_deadlock_report_names_the_blocked_call():
         outcomes(wait_for_nothing, runs=1)
 
 
+def test_slow_model_check_is_not_taken_for_a_blocked_thread(monkeypatch):
+    monkeypatch.setattr("quorate.analyses.conformance.simulation.threads.scheduler.WATCHDOG_INTERVAL", 0.3)
+
+    def check_slowly():
+        with NO_PREEMPTION:
+            real_function("sleep")(0.7)
+
+    def program():
+        (thread := threading.Thread(target=check_slowly)).start()
+        thread.join()
+        return "finished"
+
+    assert outcomes(program, runs=1) == {"finished"}
+
+
 def test_connection_from_an_earlier_run_is_reset():
     kept = []
 
@@ -200,6 +219,15 @@ def test_real_listener_is_unreachable():
         with pytest.raises(ConnectionRefusedError):
             outcomes(partial(socket.create_connection, listener.getsockname()), runs=1)
         assert select.select([listener], [], [], 0)[0] == []
+
+
+def test_database_client_without_server_is_refused_even_if_caught():
+    def program():
+        with suppress(Exception):
+            redis.Redis(port=1).ping()
+
+    with pytest.raises(UsageError, match="real sockets"):
+        outcomes(program, runs=1)
 
 
 class CustomSocket(socket.socket):

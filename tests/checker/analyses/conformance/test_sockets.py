@@ -7,6 +7,7 @@ import select
 import selectors
 import socket
 import socketserver
+import struct
 import sys
 import threading
 import time
@@ -166,6 +167,14 @@ def closing_with_unread_data(see):
         see.readiness(client)
         for call in ((client.recv, 1), (client.send, b"x"), (client.getpeername,)):
             see(*call)
+
+
+def closing_without_lingering(see):
+    client, server = see.connection()
+    server.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    server.close()
+    see.readiness(client)
+    see(client.recv, 1)
 
 
 def dropping_the_last_reference(see):
@@ -339,6 +348,7 @@ TIMED_PROGRAMS = [
     reading,
     writing_to_a_closed_peer,
     closing_with_unread_data,
+    closing_without_lingering,
     backpressure,
     datagrams,
     poll_objects,

@@ -98,6 +98,8 @@ class Machine:
         self._crash()
         for program, result, context in self._programs:
             loop: Any = result.get_loop()
+            if loop.is_closed():
+                continue
             # Use the original context, because the current one may belong to the crashed machine.
             loop.call_later(RESTART_DELAY, self._launch, program, result, context=context)
             if hasattr(loop, "wake"):

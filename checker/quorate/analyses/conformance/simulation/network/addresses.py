@@ -59,6 +59,7 @@ class AddressBook:
     def __init__(self, hosts: dict[str, str], server_ips: set[str]) -> None:
         self.hosts, self._server_ips = hosts, server_ips
         self._bound: set[Address] = set()
+        self.used_ports: set[int] = set()
         self.listeners: dict[Address, Any] = {}
         """The server or socket that receives what is sent to each address."""
         self._client_ports = itertools.count(FIRST_CLIENT_PORT)
@@ -117,6 +118,7 @@ class AddressBook:
                 raise OSError(errno.EADDRINUSE, message)
         self._bound.add(address)
         self._server_ips.add(host)
+        self.used_ports.add(port)
         return address
 
     def unbind(self, address: Address) -> None:

@@ -11,9 +11,10 @@ import socket
 import struct
 import sys
 from collections.abc import Callable
+from contextvars import copy_context
 from typing import Any, NoReturn, TypeVar
 
-from quorate.analyses.conformance.simulation.external_service_hints import explain_refusal
+from quorate.analyses.conformance.simulation.external_service_hints import explain_refusal, substitute_hint
 from quorate.analyses.conformance.simulation.network.addresses import Address
 from quorate.analyses.conformance.simulation.network.endpoints import KernelSocket
 from quorate.analyses.conformance.simulation.network.kernel import (
@@ -27,6 +28,7 @@ from quorate.analyses.conformance.simulation.network.kernel import (
 from quorate.analyses.conformance.simulation.network.streams import RECEIVE_WINDOW
 from quorate.analyses.conformance.simulation.network.tcp import TcpSocket
 from quorate.analyses.conformance.simulation.network.udp import UdpSocket
+from quorate.analyses.conformance.simulation.simulated_host import has_crashed
 from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler, current_scheduler
 
 Result = TypeVar("Result")
@@ -42,7 +44,7 @@ UNSUPPORTED_OPTIONS = {
     (socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP): "broadcast or multicast",
     (getattr(socket, "IPPROTO_IPV6", 41), getattr(socket, "IPV6_JOIN_GROUP", -1)): "broadcast or multicast",
 }
-"""The options that would change results. All others only tune performance or keepalive, and are just stored."""
+"""The options that would change results. Most others only tune performance or keepalive, and are just stored."""
 DEFAULT_OPTIONS = {(socket.SOL_SOCKET, option): RECEIVE_WINDOW for option in (socket.SO_RCVBUF, socket.SO_SNDBUF)}
 UNSUPPORTED_METHODS = ("dup", "ioctl", "recvmsg", "recvmsg_into", "sendfile", "sendmsg", "sendmsg_afalg", "share")
 
@@ -62,6 +64,9 @@ class SimulatedSocket(socket.socket):
         kernel, family = kernel_of(scheduler), socket.AF_INET if family == -1 else family
         flags = socket.SOCK_STREAM if type == -1 else type
         kind = flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)
+        if has_crashed(copy_context()):
+            # A pool thread outlives the machine whose work it does.
+            raise os_error(errno.ENETDOWN)
         if fileno is not None:
             core = kernel.descriptors.get(fileno)
             if not isinstance(core, KernelSocket):
@@ -193,6 +198,10 @@ class SimulatedSocket(socket.socket):
         try:
             self._retry(functools.partial(self.enter_call().connect, self._resolve(address)), WRITABLE)
         except ConnectionRefusedError as error:
+            kernel, hint = self._core.kernel, substitute_hint(sys._getframe())
+            if hint and self._timeout != 0 and address[1] not in kernel.tcp.used_ports:
+                # Code often swallows the errors of a cache or database client, and would pass without its server.
+                kernel.scheduler.reject_unsupported("real sockets", hint)
             error.add_note(explain_refusal(sys._getframe()))
             raise
 

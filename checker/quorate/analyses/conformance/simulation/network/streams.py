@@ -200,9 +200,11 @@ class MemoryTransport(asyncio.Transport):
         """Free the receive window space of a chunk that the peer has consumed."""
         if data:
             self._unread -= len(data)
-            if self._send_queue:
+            if self._send_queue and self._loop is self.peer._loop:
                 self._flush_send_queue()
-                self._loop.wake()
+            elif self._send_queue:
+                # The protocol's callbacks must run in its own event loop.
+                self._call_later(0.0, self._flush_send_queue)
 
     def write_eof(self) -> None:
         if not self._eof_written and not self._is_closed:

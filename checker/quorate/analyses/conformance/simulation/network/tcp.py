@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import errno
 import socket
+import struct
 from collections import deque
 from collections.abc import Callable
 from contextvars import Context
@@ -19,6 +20,9 @@ from quorate.analyses.conformance.simulation.network.streams import (
     MemoryTransport,
     connect_transports,
 )
+
+ABORTIVE_LINGER = (struct.pack("ii", 1, 0), struct.pack("hh", 1, 0))
+"""The values of `SO_LINGER`, on Unix and on Windows, with which closing resets the connection."""
 
 
 class TcpSocket(KernelSocket, asyncio.Protocol):
@@ -208,7 +212,9 @@ class TcpSocket(KernelSocket, asyncio.Protocol):
             return
         self._stop_listening()
         self.release()
-        if self.transport is not None:
+        if self.transport is not None and self.options.get((socket.SOL_SOCKET, socket.SO_LINGER)) in ABORTIVE_LINGER:
+            self.transport.reset()
+        elif self.transport is not None:
             self._return_unread([])
             self.transport.close()
 

@@ -46,7 +46,8 @@ class UdpSocket(KernelSocket):
         kernel, address = self.kernel, address or self.peer
         if address is None:
             raise os_error(errno.EDESTADDRREQ)
-        if is_group_address(address[0]):
+        may_broadcast = self.options.get((socket.SOL_SOCKET, socket.SO_BROADCAST))
+        if is_group_address(address[0]) or (may_broadcast and address[0].endswith(".255")):
             kernel.scheduler.reject_unsupported("broadcast or multicast", "send to the address of each node")
         if len(data) > MAX_DATAGRAM[socket.AddressFamily(self.family)]:
             raise os_error(errno.EMSGSIZE)

@@ -234,7 +234,8 @@ class ThreadScheduler:
 
     def _record_hang(self, reason: str) -> None:
         if not self.is_ending and self.hang_error is None:
-            self.hang_error = NeverEnds(f"{reason}: {describe_waits(self.threads.values())}")
+            live = [thread for thread in self.threads.values() if not thread.is_halted]
+            self.hang_error = NeverEnds(f"{reason}: {describe_waits(live)}")
 
     def _switch(self, caller: SimThread, successor: SimThread) -> None:
         """Run `successor` and block until `caller` is scheduled. Meanwhile, the main thread watches for hangs."""
@@ -246,7 +247,8 @@ class ThreadScheduler:
         try:
             self._resume(successor)
             while not caller.gate.acquire(timeout=WATCHDOG_INTERVAL):
-                if count == self.switches:
+                # Checking a step against the model can take long, and runs atomically.
+                if count == self.switches and not self.atomic_depth:
                     self.reject_unsupported(
                         f"calls that block outside the simulation: {describe_waits(self.threads.values())}"
                     )

@@ -19,7 +19,7 @@ from typing import NamedTuple
 STDLIB_DIRS = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib")})
 NEVER_PREEMPTED = (
     *("threading", "queue", "concurrent", "asyncio", "importlib", "_frozen_importlib"),
-    *("quorate", "quorate_reports", "pytest", "_pytest", "pluggy"),
+    *("quorate", "quorate_invariants", "quorate_models", "quorate_reports", "pytest", "_pytest", "pluggy"),
 )
 """The packages that implement synchronization, imports and the test run itself."""
 TEST_TOOLS = re.compile(
