@@ -55,6 +55,22 @@ def waits_for_closure_variable():
         thread.join()
 
 
+def take_turns():
+    turn = [0]
+
+    def play(player):
+        for _ in range(20):
+            while turn[0] % 2 != player:
+                pass
+            turn[0] += 1
+
+    thread = Thread(target=play, args=[1])
+    thread.start()
+    play(0)
+    thread.join(1)
+    assert not thread.is_alive()
+
+
 def computes_within_a_timeout():
     def compute():
         stream, stack = io.BytesIO(bytes(1_500)), [0] * 1_500
@@ -70,7 +86,7 @@ def computes_within_a_timeout():
 
 
 @pytest.mark.parametrize(
-    "test", [waits_for_event, yields_while_waiting, waits_for_closure_variable, computes_within_a_timeout]
+    "test", [waits_for_event, yields_while_waiting, waits_for_closure_variable, take_turns, computes_within_a_timeout]
 )
 def test_loop_that_ends_passes(test):
     schedules(runs=3)(test)()
@@ -119,6 +135,18 @@ def test_endless_loop_in_background_task_is_reported():
     async def test():
         task = asyncio.create_task(background())
         await asyncio.wait([task])
+
+    with pytest.raises(NeverEnds, match="loops in spin"):
+        schedules(test)()
+
+
+@needs_signals
+@pytest.mark.usefixtures("low_limits")
+def test_endless_loop_that_swallows_exceptions_is_reported():
+    async def test():
+        while True:
+            with suppress(Exception):
+                spin()
 
     with pytest.raises(NeverEnds, match="loops in spin"):
         schedules(test)()

@@ -98,6 +98,9 @@ def _first_failure(*steps: Callable[[], Any], default: BaseException | None = No
 
 def _failure_or_thread_error(failure: BaseException | None, scheduler: ThreadScheduler) -> BaseException | None:
     """Return `failure`, or else the first uncaught exception of a thread."""
+    if isinstance(failure, SystemExit) and scheduler.hang_error is not None:
+        # The watchdog has ended a loop that swallowed this error.
+        return scheduler.hang_error
     if failure is None and scheduler.thread_errors:
         failure = scheduler.thread_errors[0]
         add_note_once(failure, THREAD_ERROR_NOTE)

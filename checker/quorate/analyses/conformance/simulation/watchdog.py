@@ -77,5 +77,6 @@ class Watchdog:
             return
         # The loop may have caught the exception that was meant to end it.
         self.raise_if_timed_out()
-        scheduler.raise_pending_error()
+        if scheduler.hang_error is not None:
+            raise SystemExit
         start_tracing(scheduler)

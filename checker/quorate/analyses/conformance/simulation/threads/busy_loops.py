@@ -19,10 +19,10 @@ SPIN_CHECK = 25
 """A `while` loop spins if its variables are unchanged after this many iterations."""
 LONG_LOOP = 100_000
 """After this many iterations without blocking, any loop may be a busy wait, and time passes faster."""
-MAX_ITERATIONS = 1_000_000
+MAX_ITERATIONS = 500_000
 """A thread that computes for this many iterations without blocking is reported as nonterminating."""
 MAX_LONE_SPINS = 1_000
-"""A loop that passes this many spin checks while no other thread runs is reported as nonterminating."""
+"""A loop that passes this many spin checks while only busy loops run is reported as nonterminating."""
 MAX_SPIN_INTERVAL = 100.0
 MAX_SPIN_DEPTH = 3
 """The length of the attribute paths along which a loop's variables are compared."""
@@ -71,7 +71,11 @@ class LoopTimer:
             return False
         values = [*frame.f_locals.values(), *map(frame.f_globals.get, frame.f_code.co_names)]
         before, self._variables[point.location] = self._variables.get(point.location), _snapshot(values)
-        return before == self._variables[point.location]
+        is_spinning = before == self._variables[point.location]
+        if not is_spinning and self._computing <= SPIN_CHECK:
+            # The wait has ended, so the next one starts with short intervals again.
+            self._waited, self._lone_spins = 0.0, 0
+        return is_spinning
 
     def _spin(self, point: SwitchPoint) -> None:
         """Wait for a growing interval, but only until a thread that does not spin has run."""
@@ -79,10 +83,10 @@ class LoopTimer:
         interval = min(MIN_LATENCY + self._waited, max(MAX_PREEMPTION_DELAY, self._waited / 10))
         # A loop whose variables change may be a finite computation, which should not trigger long timeouts.
         interval = min(interval, 1.0 if self._computing else MAX_SPIN_INTERVAL)
-        start, switches = scheduler.clock.now, scheduler.switches
+        start, resumed = scheduler.clock.now, scheduler.resumed_count
         scheduler.wait(min(start + interval, scheduler.next_wakeup(except_busy=True)), BusyLoop(point.label))
         self._waited += scheduler.clock.now - start
-        self._lone_spins = self._lone_spins + 1 if scheduler.switches == switches + 1 else 0
+        self._lone_spins = self._lone_spins + 1 if scheduler.resumed_count == resumed else 0
 
 
 def _snapshot(values: list[Any]) -> list[PinnedValue]:
@@ -92,6 +96,9 @@ def _snapshot(values: list[Any]) -> list[PinnedValue]:
         attributes: list[Any] = []
         for value in values[:TIME_SLICE]:
             cls = type(value)
+            if issubclass(cls, BaseException):
+                # A polling loop catches a new exception in every iteration.
+                continue
             # The position of an iterator or a file is invisible, so assume that it has changed.
             snapshot.append(object() if hasattr(cls, "__next__") else value)
             if cls.__name__ in CONTAINERS and cls.__module__ in ("builtins", "collections"):

@@ -100,6 +100,8 @@ class ThreadScheduler:
         self.main = SimThread("the test", get_ident())
         self.threads = {self.main.ident: self.main}
         self.switches, self.started_count = 0, 0
+        self.resumed_count = 0
+        """The number of switches to a thread that was not in a busy loop."""
         self.endless_iterations = 0
         """The length of the loop that ended the run, if any. It limits how often the run is repeated."""
         self.is_ending = self.is_abandoned = False
@@ -218,6 +220,7 @@ class ThreadScheduler:
                 self._run_timer(when, thread.callback)
             elif epoch == thread.wakeup_epoch and (not thread.is_halted or thread.exit_requests):
                 self.clock.now = max(self.clock.now, when)
+                self.resumed_count += not isinstance(thread.waits_for, BusyLoop)
                 if self.is_ending or (self.switches < MAX_SWITCHES and self.clock.now <= self.time_limit):
                     return thread
                 self._record_hang(f"still running after {self.switches:,} thread switches and {self.clock.now:,.0f} s")
