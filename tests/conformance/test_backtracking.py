@@ -139,6 +139,7 @@ def agree(monkeypatch, seeds):
         monkeypatch.setattr(backtracking, "FIRST_CHECKPOINT", chosen.choice([1, 2, 3, 500]))
         monkeypatch.setattr(backtracking, "BUDGET_PER_EVENT", chosen.choice([0, 20]))
         monkeypatch.setattr(backtracking, "LOCAL_BUDGET", chosen.choice([0, 1_000]))
+        monkeypatch.setattr(backtracking, "DETOUR_BUDGET", chosen.choice([0, 1_000]))
         monkeypatch.setattr(backtracking, "FULL_BUDGET", chosen.choice([0, 1_000]))
         calls, hidden, max_history = random_history(chosen), chosen.choice([*automata]), chosen.choice([0, None])
         automata[hidden].clear_caches()
@@ -189,6 +190,12 @@ def overlapping(steps, first_line=1, node=None):
     return events
 
 
+def lower_limits(monkeypatch, detour_budget=100):
+    monkeypatch.setattr(backtracking, "DETOUR_BUDGET", detour_budget)
+    monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
+    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
+
+
 def get(line, value, node=None):
     return LogEvent(line, "get", {"v": value}, {}, "get", node)
 
@@ -197,6 +204,15 @@ def get(line, value, node=None):
 def test_identical_calls_are_interchangeable():
     assert isinstance(validate_log(Counter(), [*overlapping([("add", {})] * 60), get(121, 60)]), ConformingLog)
     assert validate_log(Counter(), overlapping([("add", {})] * 61)).event.line == 122
+
+
+@pytest.mark.slow
+def test_early_step_that_only_a_late_result_needs_is_found(monkeypatch):
+    lower_limits(monkeypatch, backtracking.DETOUR_BUDGET)
+    # The read ends last, but can see 11 only if the addition directly follows put(10), many events earlier.
+    puts = [("put", {"v": 2 * v}) for v in range(20)]
+    log = overlapping([*puts, ("add", {}), ("get", {"v": 11})])
+    assert isinstance(validate_log(Counter(), [*overlapping(puts), *log, get(99, 38)]), ConformingLog)
 
 
 @pytest.mark.slow
@@ -221,8 +237,7 @@ def test_result_that_contradicts_an_overlapping_step_has_a_reason(monkeypatch, m
 
 @pytest.mark.slow
 def test_limit_is_inconclusive_and_names_the_line_and_the_open_operations(monkeypatch):
-    monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
-    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
+    lower_limits(monkeypatch)
     with pytest.raises(OverlapLimitError, match=r"inconclusive at line 41: .* 20 operations open") as raised:
         validate_log(Counter(), [*overlapping([("put", {"v": v}) for v in range(20)]), get(41, 50)])
     assert raised.value.exit_code == Exit.INCONCLUSIVE
@@ -230,8 +245,7 @@ def test_limit_is_inconclusive_and_names_the_line_and_the_open_operations(monkey
 
 @pytest.mark.slow
 def test_undecided_slice_never_passes_and_hides_no_violation_in_another(monkeypatch):
-    monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
-    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
+    lower_limits(monkeypatch)
     log = [*overlapping([("put", {"v": v}) for v in range(20)], node="a"), get(41, 50, "a"), get(42, 51, "a")]
     with pytest.raises(OverlapLimitError, match="line 41"):
         validate_log(Counter(), [*log, get(43, 0, "b"), get(44, 0)])
@@ -241,6 +255,7 @@ def test_undecided_slice_never_passes_and_hides_no_violation_in_another(monkeypa
 @pytest.mark.slow
 def test_long_log_returns_to_tracking_every_state(monkeypatch):
     monkeypatch.setattr(backtracking, "FIRST_CHECKPOINT", 25)
+    monkeypatch.setattr(backtracking, "CHECKPOINT_BUDGET_PER_EVENT", 20)
     judge = RuntimeMonitor(MonitorAutomaton(Counter()), max_history=0)
     for line in range(20):
         judge.begin_call(Event(line, "add"))
@@ -255,7 +270,7 @@ def test_long_log_returns_to_tracking_every_state(monkeypatch):
 @pytest.mark.slow
 def test_rejection_after_discarding_events_is_inconclusive(monkeypatch):
     monkeypatch.setattr(backtracking, "MAX_WINDOW", 30)
-    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
+    lower_limits(monkeypatch)
     log = [*overlapping([("put", {"v": v}) for v in range(20)]), *(get(line, 19) for line in range(41, 141))]
     assert isinstance(validate_log(Counter(), log), ConformingLog)
     with pytest.raises(OverlapLimitError, match="line 141"):

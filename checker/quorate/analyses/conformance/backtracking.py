@@ -6,7 +6,7 @@ from ever earlier points, and finally from the last position at which it knew ev
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from math import inf
 
@@ -22,6 +22,7 @@ from quorate.analyses.conformance.linearization_search import (
     LinearizationSearch,
     Observation,
     PathNode,
+    SearchOrder,
 )
 from quorate.data.errors import Exit, UsageError
 
@@ -29,8 +30,11 @@ MAX_CONFIGS_PER_EVENT = 50_000
 """The most configurations that an exhaustive search may visit between two events."""
 LOCAL_BUDGET, FULL_BUDGET, BUDGET_PER_EVENT = 1_000, 50_000, 20
 """The configurations that a depth-first search of recent events, or of all events, may visit; and more per event."""
+DETOUR_BUDGET, MAX_DETOUR_EVENTS = 30_000, 512
+"""The configurations that a limited discrepancy search may visit, and the most events that it goes back."""
 FIRST_CHECKPOINT, MAX_WINDOW = 500, 64_000
 """The number of retained events at which the monitor first tries to discard them, and at which it must."""
+CHECKPOINT_BUDGET_PER_EVENT = 5
 
 
 class OverlapLimitError(UsageError):
@@ -92,10 +96,13 @@ class Linearization(ConfigSet):
         count = 0
         while count < self.length:
             node, observations = self.rewind(count)
-            budget = LOCAL_BUDGET + BUDGET_PER_EVENT * count
-            with suppress(BudgetExceededError):
-                for end in search.paths([node], [*observations, observation], max_total=budget, depth_first=True):
-                    return end
+            observations.append(observation)
+            for order, budget in _local_attempts(count):
+                with suppress(BudgetExceededError):
+                    end = next(search.paths([node], observations, order, max_total=budget), None)
+                    if end is not None:
+                        return end
+                    break
             count = 4 * count or 2
         return None
 
@@ -105,10 +112,10 @@ class Linearization(ConfigSet):
         roots, budget = self.roots or [first], FULL_BUDGET + BUDGET_PER_EVENT * self.length
         with suppress(BudgetExceededError):
             try:
-                end = next(search.paths(roots, observations, max_total=budget, depth_first=True), None)
+                end = next(search.paths(roots, observations, SearchOrder.DEPTH_FIRST, max_total=budget), None)
             except BudgetExceededError:
-                # Breadth-first order is better at exhausting the search: it reaches subsuming configurations first.
-                end = next(search.paths(roots, observations, max_total=inf, max_per_level=MAX_CONFIGS_PER_EVENT), None)
+                order, limit = SearchOrder.BREADTH_FIRST, MAX_CONFIGS_PER_EVENT
+                end = next(search.paths(roots, observations, order, max_total=inf, max_per_level=limit), None)
             if end is not None or self.roots:
                 return end
         raise OverlapLimitError(observation.event, max(len(seen.calls) for seen in observations))
@@ -119,11 +126,12 @@ class Linearization(ConfigSet):
         multiple, remainder = divmod(self.length, FIRST_CHECKPOINT)
         is_full = self.length >= MAX_WINDOW
         if self.roots and (is_full or (not remainder and multiple.bit_count() == 1)):
-            budget = inf if is_full else BUDGET_PER_EVENT * self.length
+            budget = inf if is_full else CHECKPOINT_BUDGET_PER_EVENT * self.length
             observations = self.rewind(self.length)[1]
+            order, limit = SearchOrder.BREADTH_FIRST, MAX_CONFIGS_PER_EVENT
             with suppress(BudgetExceededError):
                 ends = search.paths(
-                    self.roots, observations, max_total=budget, max_per_level=MAX_CONFIGS_PER_EVENT, is_exact=True
+                    self.roots, observations, order, max_total=budget, max_per_level=limit, is_exact=True
                 )
                 return Linearization.of(ConfigSet(drop_subsumed_configs(end.config for end in ends), self.calls))
         return self._last(self.length // 2) if is_full else self
@@ -138,3 +146,10 @@ class Linearization(ConfigSet):
         for node in reversed(nodes):
             end = PathNode(node.config, end, node.edge, node.observation)
         return Linearization((), end, count, self.calls)
+
+
+def _local_attempts(count: int) -> Iterator[tuple[SearchOrder, int]]:
+    """Yield the order and the budget of each attempt to search the last `count` events."""
+    yield SearchOrder.DEPTH_FIRST, LOCAL_BUDGET + BUDGET_PER_EVENT * count
+    if count <= MAX_DETOUR_EVENTS:
+        yield SearchOrder.FEWEST_DETOURS, DETOUR_BUDGET

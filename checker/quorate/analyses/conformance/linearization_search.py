@@ -13,6 +13,7 @@ from __future__ import annotations
 import heapq
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from enum import Enum, auto
 from itertools import count
 from typing import NamedTuple
 
@@ -72,6 +73,17 @@ class Level:
         return True
 
 
+class SearchOrder(Enum):
+    """The order in which a search visits configurations. Every order is complete."""
+
+    DEPTH_FIRST = auto()
+    BREADTH_FIRST = auto()
+    """Keeps only two levels in memory, and reaches subsuming configurations first."""
+    FEWEST_DETOURS = auto()
+    """Limited discrepancy search, which finds a single early step that a much later observation needs. A detour is a
+    silent step, except the first one before an observation that does not match without it."""
+
+
 class BudgetExceededError(Exception):
     """A search visited more configurations than its budget allows."""
 
@@ -89,38 +101,39 @@ class LinearizationSearch:
         self,
         roots: Sequence[PathNode],
         observations: Sequence[Observation],
+        order: SearchOrder,
         *,
         max_total: float,
         max_per_level: float = float("inf"),
-        depth_first: bool = False,
         is_exact: bool = False,
     ) -> Iterator[PathNode]:
         """Yield paths that extend one of `roots` over all observations; at least one, if any exists.
 
-        With `is_exact`, the paths cover every way in which the calls that remain pending may return. Breadth-first
-        order keeps only two levels in memory. Raises BudgetExceededError beyond either number of configurations.
+        With `is_exact`, the paths cover every way in which the calls that remain pending may return. Raises
+        BudgetExceededError beyond either number of configurations.
         """
-        levels, order, total = dict(enumerate(_levels(observations, is_exact=is_exact))), count(), 0
-        last, sign = len(observations) - 1, -1 if depth_first else 1
+        levels, ticket, total = dict(enumerate(_levels(observations, is_exact=is_exact))), count(), 0
+        last, sign = len(observations) - 1, 1 if order is SearchOrder.BREADTH_FIRST else -1
         self.dead_ends = {}
         # Within a level, fewer linearized calls come first. A node is queued twice: to match, then to expand.
-        queue: list[tuple[int, int, int, bool, PathNode]] = []
+        queue: list[tuple[int, int, int, int, bool, PathNode]] = []
 
-        def push(index: int, node: PathNode, *, expand: bool = False) -> None:
-            heapq.heappush(queue, (sign * index, len(node.config.linearized) + expand, next(order), expand, node))
+        def push(detours: int, index: int, node: PathNode, *, expand: bool = False) -> None:
+            size = len(node.config.linearized) + expand
+            heapq.heappush(queue, (detours, sign * index, size, next(ticket), expand, node))
 
         for root in roots:
             if (config := self._with_known_returns(root.config, levels[0])) is not None:
-                push(0, PathNode(config, root))
+                push(0, 0, PathNode(config, root))
         while queue:
-            rank, _, _, expand, node = heapq.heappop(queue)
+            detours, rank, _, _, expand, node = heapq.heappop(queue)
             index = abs(rank)
             level, observation = levels[index], observations[index]
-            if not depth_first:
+            if sign > 0:
                 levels.pop(index - 1, None)
             if expand:
                 for successor in self._silent_successors(node, level, observation.slot):
-                    push(index, successor)
+                    push(detours, index, successor)
                 continue
             self._add_reads(node, level)
             if not level.visit(node.config):
@@ -136,11 +149,14 @@ class LinearizationSearch:
                 yield from matches
             else:
                 for match in matches:
-                    push(index + 1, match)
+                    push(detours, index + 1, match)
             # Silent steps can be postponed past an observation that changes nothing, or that already took effect.
             is_done = (observation.slot, AS_RETURNED) in node.config.linearized
             if not (is_done or (matches and observation.is_read_only)):
-                push(index, node, expand=True)
+                is_detour = order is SearchOrder.FEWEST_DETOURS and bool(
+                    matches or (node.edge and not node.observation)
+                )
+                push(detours + is_detour, index, node, expand=True)
 
     def _steps(self, state: Hashable, event: Event) -> Matches:
         key = state, event.key
