@@ -217,6 +217,11 @@ def test_unusable_log_is_refused(adapters, files, message):
         check_log(adapters["Log"], *write(*files))
 
 
+def test_ignored_wrapper_is_refused_but_a_file_without_events_is_not(report):
+    assert report(A, [{"items": B}], adapter="Lenient")[0] == Exit.USAGE
+    assert report(A, [{"peers": [{"id": 1}]}, {"level": "info"}], adapter="Lenient")[0] == 0
+
+
 @pytest.mark.parametrize("options", [["0.log"], ["--follow"], ["--clock-skew=-1"], ["--clock-skew", "soon"]])
 def test_invalid_options_are_refused(report, options):
     assert report(A, B, options=options)[0] == Exit.USAGE

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
@@ -16,8 +17,8 @@ ValueMap: TypeAlias = Mapping[str, Any]
 
 
 class LogIdMapper:
-    """A mapper from each id in a log to the node of the same name, or else to the next free node. If `per` names a node
-    type, every id of that type maps to the first node, in its own copy of the model."""
+    """A mapper from each id in a log to the node of the same name if it is free, or else to the next free node. If
+    `per` names a node type, every id of that type maps to the first node, in its own copy of the model."""
 
     def __init__(self, model: Model, per: str | None = None) -> None:
         """Raise ParameterError if `per` is not a node type of the model."""
@@ -27,7 +28,7 @@ class LogIdMapper:
         all_types = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
         self.per = None if per is None else _find_node_type(per, _node_types_in(all_types), model)
         self.ids = IdBindings()
-        self._cache: dict[NodeType, dict[Any, str | None]] = {}
+        self._cache = defaultdict[NodeType, dict[Any, str | None]](dict)
         self._slice_id: str | None = None
 
     @property
@@ -60,9 +61,9 @@ class LogIdMapper:
         return replaced
 
     def _node_for(self, kind: NodeType, log_id: Any) -> str | None:
-        if kind is self.per or kind == self.per:
+        if self.per is not None and (kind is self.per or kind == self.per):
             return self._record_slice_id(kind, str(log_id))
-        cache = self._cache.setdefault(kind, {})
+        cache = self._cache[kind]
         if log_id not in cache:
             cache[log_id] = self.ids.bind(kind, log_id)
         return cache[log_id]

@@ -6,7 +6,6 @@ import json
 import logging
 import re
 from collections.abc import Hashable, Mapping
-from contextlib import suppress
 from typing import Any
 
 from quorate.analyses.conformance.event import Event
@@ -90,7 +89,7 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
         hint = f"make observe return None, or a dict with only these keys and {', '.join(CONCURRENCY_KEYS)}, time"
         raise UsageError(f"expected an object with the keys {', '.join(STEP_KEYS)}", hint=hint)
     action, arguments, state = fields.get("action"), fields.get("arguments") or {}, fields.get("state") or {}
-    if not (isinstance(action, str | None) and is_mapping(arguments) and is_mapping(state)):
+    if not ((action is None or isinstance(action, str)) and is_mapping(arguments) and is_mapping(state)):
         raise UsageError("action must be a string, and arguments and state must be objects")
     action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), _nfkc(state), None
     if mapper is not None:
@@ -117,7 +116,9 @@ def _nfkc(values: Mapping[Any, Any]) -> Mapping[str, Any]:
     """Apply NFKC normalization to the keys, as Python does to identifiers, with a fast path for ASCII."""
     if not values:
         return values
-    with suppress(TypeError):
+    try:
         if "".join(values).isascii():
             return values
+    except TypeError:
+        pass
     return {normalize_name(str(name)): value for name, value in values.items()}

@@ -99,6 +99,13 @@ class LogCheck:
 
     def run(self, *, explain: bool = False, on_event: Callable[[Event, int], None] = lambda _, __: None) -> LogVerdict:
         """Validate the events that the files hold. `result` decides whether the verdict is conclusive."""
+        try:
+            return self._validate(on_event, explain=explain)
+        finally:
+            for reader in self.readers:
+                reader.close()
+
+    def _validate(self, on_event: Callable[[Event, int], None], *, explain: bool) -> LogVerdict:
         model, hidden, interrupted = self.model, self.adapter.hidden, self.interrupted
         start = reachable_states(model, interrupted) if self.from_the_middle else ()
         events: Iterable[Event]

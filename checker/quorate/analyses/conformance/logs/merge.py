@@ -23,9 +23,9 @@ from quorate.analyses.conformance.logs.timestamps import ROUNDING_SECONDS
 from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.data.errors import UsageError
 
-MAX_DEAD_ENDS = 100_000
-"""The search gives up after this many dead ends without getting further into the log."""
-MAX_MEMOIZED = 1_000_000
+BASE_DEAD_ENDS, DEAD_ENDS_PER_EVENT, MAX_DEAD_ENDS = 100_000, 25, 1_000_000
+"""The search gives up after this many dead ends without getting further into the log. The limit grows with the log,
+because refuting a late event means revisiting every earlier choice."""
 MIN_EVENTS_TO_COMPILE = 500
 HASH_CODES = random.Random(0)
 
@@ -89,7 +89,9 @@ def merge_logs(
     start, orders, reordered, gave_up = monitor.position, [], 0, False
     for part in [entries] if None in slices else slices.values():
         search = _OrderSearch(part, monitor, start, skew, interrupted)
-        orders.append(order := search.run())
+        # Once a search has given up, the log cannot pass, so the other slices get only a small budget.
+        limit = min(DEAD_ENDS_PER_EVENT * len(part) + (0 if gave_up else BASE_DEAD_ENDS), MAX_DEAD_ENDS)
+        orders.append(order := search.run(limit))
         reordered += _count_reordered(order)
         gave_up = gave_up or search.gave_up
     return MergedLog([entry.event for entry in heapq.merge(*orders, key=lambda entry: entry.time)], reordered, gave_up)
@@ -198,12 +200,12 @@ class _OrderSearch:
         self._fingerprint, self._codes = 0, dict[Hashable, int]()
         """A Zobrist hash of `_positions`, which may be too large to copy at each step."""
 
-    def run(self) -> list[_MergeEntry]:
+    def run(self, max_dead_ends: int) -> list[_MergeEntry]:
         """Return an accepted order, or else the longest accepted prefix followed by the other entries."""
         if len(self._files) < 2:
             return self.entries
         path: _Path | None = None
-        best, depth, best_depth, choice, budget = path, 0, 0, 0, MAX_DEAD_ENDS
+        best, depth, best_depth, choice, budget = path, 0, 0, 0, max_dead_ends
         dead_ends = set[Hashable]()
         while depth < len(self.entries):
             if self.interrupted():
@@ -216,9 +218,9 @@ class _OrderSearch:
                     continue
                 path, depth, choice = _Path(path, candidates[choice], replaced, choice), depth + 1, 0
                 if depth > best_depth:
-                    best, best_depth, budget = path, depth, MAX_DEAD_ENDS
+                    best, best_depth, budget = path, depth, max_dead_ends
                 continue
-            if len(dead_ends) >= MAX_MEMOIZED:
+            if len(dead_ends) >= 2 * MAX_DEAD_ENDS:
                 dead_ends.clear()
             dead_ends.add(self._key())
             budget -= choice > 0

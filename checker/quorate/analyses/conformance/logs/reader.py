@@ -6,7 +6,7 @@ import copy
 import json
 import sys
 import traceback
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -55,6 +55,7 @@ class LogReader:
         self._export_unit: str | None = None
         self._has_objects = self._has_line_events = False
         self._wrapper: tuple[int, Mapping[str, Any]] | None = None
+        """The first record, as long as all records are ignored objects that wrap an array."""
         self._deferred_error: UsageError | None = None
         """The error for the first unreadable text line. It is dropped if a JSON object follows."""
         self._events = self._read_events()
@@ -67,6 +68,11 @@ class LogReader:
     def __iter__(self) -> Iterator[LogEvent]:
         return self._events
 
+    def close(self) -> None:
+        """Stop reading and release the file, which the garbage collector would otherwise keep open for a while."""
+        self._events.close()
+        self._records.close()
+
     def scan_rest(self, interrupted: Callable[[], bool]) -> None:
         """Read the remaining lines only to raise their errors. The counts and the ids stay as they are."""
         saved = dict(vars(self))
@@ -78,7 +84,7 @@ class LogReader:
         finally:
             vars(self).update(saved)
 
-    def _read_events(self) -> Iterator[LogEvent]:
+    def _read_events(self) -> Generator[LogEvent, None, None]:
         for number, text, value in self._records:
             if value is None:
                 self._skip_truncated(number, text)
@@ -148,8 +154,8 @@ class LogReader:
             if '{"' in text and self._hides_event(text):
                 self.skipped.add_record(self._skipped_line(number, text))
                 return
-        elif not self.ignored and not self.event_count and wrapped_array(value):
-            self._wrapper = number, value
+        elif not self.event_count and (self._wrapper is not None or not self.ignored):
+            self._wrapper = (self._wrapper or (number, value)) if wrapped_array(value) else None
         self.ignored += 1
 
     def _hides_event(self, text: str) -> bool:

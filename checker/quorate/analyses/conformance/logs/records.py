@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Generator, Iterable, Iterator
 from itertools import chain
 from typing import Any, TypeAlias
 
@@ -68,6 +68,10 @@ class RecordStream:
                 raise UsageError(f"{self.name}, line {self._line}, is longer than {MAX_INPUT_BYTES:,} characters")
             elif first:
                 yield self._line, text, text
+
+    def close(self) -> None:
+        if isinstance(self._source, Generator):
+            self._source.close()
 
     def _starts_json(self, line: str) -> bool:
         """Decide whether a line that starts with a bracket begins JSON, looking at the next lines if necessary."""
