@@ -167,7 +167,7 @@ class RuntimeMonitor:
     @property
     def config_count(self) -> int:
         """The number of configurations tracked, excluding those reachable only by hidden actions or pending calls."""
-        return len(as_config_set(self.position).configs)
+        return len(self.position.configs) if isinstance(self.position, ConfigSet) else 1
 
     def possible_states(self, slot: int | None = None) -> list[State]:
         """Return the states that the model may be in, preferring those that the call in `slot` has not changed."""

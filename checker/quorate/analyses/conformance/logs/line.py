@@ -91,7 +91,7 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
     action, arguments, state = fields.get("action"), fields.get("arguments") or {}, fields.get("state") or {}
     if not ((action is None or isinstance(action, str)) and is_mapping(arguments) and is_mapping(state)):
         raise UsageError("action must be a string, and arguments and state must be objects")
-    action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), _nfkc(state), None
+    action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), state and _nfkc(state), None
     if mapper is not None:
         arguments, state, node = mapper.map_ids(action, arguments, state)
     event = LogEvent(line_number, action, arguments, state, text, node)
@@ -114,8 +114,6 @@ def _normalize_id(value: Any) -> Hashable:
 
 def _nfkc(values: Mapping[Any, Any]) -> Mapping[str, Any]:
     """Apply NFKC normalization to the keys, as Python does to identifiers, with a fast path for ASCII."""
-    if not values:
-        return values
     try:
         if "".join(values).isascii():
             return values
