@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from quorate import Int, Model, Var, action, require
+from quorate import Int, Model, Set, Var, action, elements, require
 from quorate.analyses.conformance import backtracking, configurations, monitor
 from quorate.analyses.conformance.backtracking import Linearization, OverlapLimitError
 from quorate.analyses.conformance.event import ConformanceFailure, Event
@@ -275,3 +275,17 @@ def test_rejection_after_discarding_events_is_inconclusive(monkeypatch):
     assert isinstance(validate_log(Counter(), log), ConformingLog)
     with pytest.raises(OverlapLimitError, match="line 141"):
         validate_log(Counter(), [*log, get(141, 50)])
+
+
+class Inbox(Model):
+    letters = Set(Int(0, 10**12), capacity=1, init={7})
+
+    @action(letter=elements(letters))
+    def take(self, letter):
+        self.letters.discard(letter)
+
+
+def test_diagnosis_does_not_enumerate_a_huge_argument_type():
+    judge = RuntimeMonitor(MonitorAutomaton(Inbox()))
+    judge.observe(Event(1, "take", {"letter": 10**12}))
+    assert "does not allow these arguments" in str(judge.trace())

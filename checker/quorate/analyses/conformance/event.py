@@ -33,6 +33,7 @@ from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import GivenType, Type, loss_actions, version_types
 
 MAX_STATES_SHOWN = 3
+MAX_ENUMERATED_VALUES = 100_000
 MAX_CACHED_EVENTS = 10_000
 NO_VALUES: Mapping[str, Any] = {}
 
@@ -190,8 +191,10 @@ class EventInterpreter:
         if action is None or action.message is not None:
             return NoSuchMessage()
         for name, kind in action.arguments.items():
-            value = event.arguments.get(name)
-            if name in event.arguments and not any(partially_matches(kind.to_data(v), value) for v in kind.values()):
+            if name not in event.arguments or kind.cardinality > MAX_ENUMERATED_VALUES:
+                continue
+            value = event.arguments[name]
+            if not any(partially_matches(kind.to_data(v), value) for v in kind.values()):
                 return ArgumentOutOfType(value, kind.describe())
         return ArgumentsUnavailable()
 
