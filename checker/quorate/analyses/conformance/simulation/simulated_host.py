@@ -6,12 +6,12 @@ import asyncio
 import threading
 import weakref
 from collections.abc import Callable, Coroutine
-from contextvars import Context, ContextVar, copy_context
+from contextvars import Context, copy_context
 from typing import Any, TypeAlias
 
+from quorate.analyses.conformance.simulation.threads.crashes import CURRENT_INCARNATION, stop_if_halted
 from quorate.analyses.conformance.simulation.threads.locks import SimpleQueue
-from quorate.analyses.conformance.simulation.threads.pools import pool_of_thread
-from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, current_scheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
 from quorate.data.errors import UsageError
 
 Program: TypeAlias = Coroutine[Any, Any, Any] | Callable[[], Coroutine[Any, Any, Any]]
@@ -77,7 +77,7 @@ class Machine:
     def crash(self) -> None:
         """Stop all tasks and threads of the machine at once, without running their cleanup code."""
         self._crash()
-        _stop_if_halted()
+        stop_if_halted()
 
     def _crash(self) -> None:
         self._incarnation += 1
@@ -106,7 +106,7 @@ class Machine:
                 loop.wake()
         for requests in self._restart_requests:
             requests.put(None)
-        _stop_if_halted()
+        stop_if_halted()
 
     def _launch(self, program: Callable[[], Coroutine[Any, Any, Any]], result: asyncio.Future[Any]) -> None:
         def propagate_result(_: Any) -> None:
@@ -142,35 +142,10 @@ class Machine:
         self._crash_callbacks.append(leave)
 
 
-CURRENT_INCARNATION: ContextVar[tuple[Machine, int] | None] = ContextVar("machine", default=None)
-"""The machine that the current code runs on, and the machine's crash count when that code started."""
-
-
 def current_machine(context: Context | None = None) -> Machine | None:
     """Return the machine of `context`, by default the current context, or None outside any machine."""
     incarnation = CURRENT_INCARNATION.get() if context is None else context.get(CURRENT_INCARNATION)
     return None if incarnation is None else incarnation[0]
-
-
-def adopt_thread(simulated: SimThread, thread: object) -> tuple[Machine, int] | None:
-    """Make a new thread crash with the current machine, and return its incarnation.
-
-    The workers of thread pools belong to no machine, because all machines of a test share the default pools.
-    """
-    incarnation = CURRENT_INCARNATION.get()
-    if incarnation is None or pool_of_thread(thread) is not None or type(thread).__module__.startswith("anyio."):
-        return None
-    simulated.is_halted = incarnation[0]._incarnation != incarnation[1]
-    incarnation[0].when_it_crashes(lambda: setattr(simulated, "is_halted", True))
-    return incarnation
-
-
-def _stop_if_halted() -> None:
-    """Block the calling thread until the end of the run if it has crashed its own machine."""
-    scheduler = current_scheduler()
-    thread = None if scheduler is None else scheduler.caller()
-    if scheduler is not None and thread is not None and thread.is_halted and not scheduler.atomic_depth:
-        scheduler.wait(None)
 
 
 def has_crashed(context: Context) -> bool:

@@ -9,7 +9,7 @@ from contextvars import copy_context
 from typing import Any
 
 from quorate.analyses.conformance.simulation.network.addresses import Address, AddressBook
-from quorate.analyses.conformance.simulation.network.kernel import Kernel, os_error
+from quorate.analyses.conformance.simulation.network.kernel import NetworkKernel, os_error
 from quorate.analyses.conformance.simulation.simulated_host import current_machine
 
 
@@ -18,7 +18,7 @@ class KernelSocket(abc.ABC):
 
     type: socket.SocketKind
 
-    def __init__(self, kernel: Kernel, family: int, ports: AddressBook) -> None:
+    def __init__(self, kernel: NetworkKernel, family: int, ports: AddressBook) -> None:
         self.kernel, self.family, self._ports = kernel, family, ports
         self.descriptor, self.context = kernel.add_descriptor(self), copy_context()
         self.local: Any = ("::", 0, 0, 0) if family == socket.AF_INET6 else ("0.0.0.0", 0)

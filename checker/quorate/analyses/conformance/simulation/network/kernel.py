@@ -34,7 +34,7 @@ class Pollable(Protocol):
         """Return the current `poll` events."""
 
 
-class Kernel(DelayInjector):
+class NetworkKernel(DelayInjector):
     """The simulated operating system's network stack. Its timers run in the thread scheduler, outside any loop."""
 
     def __init__(self, scheduler: ThreadScheduler) -> None:
@@ -125,11 +125,11 @@ class Kernel(DelayInjector):
         return True
 
 
-def kernel_of(scheduler: ThreadScheduler) -> Kernel:
+def kernel_of(scheduler: ThreadScheduler) -> NetworkKernel:
     """Return the kernel of a run. It is created on first use, because most runs have no network."""
     if scheduler.kernel is None:
-        scheduler.kernel = Kernel(scheduler)
-    kernel: Kernel = scheduler.kernel
+        scheduler.kernel = NetworkKernel(scheduler)
+    kernel: NetworkKernel = scheduler.kernel
     return kernel
 
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from quorate.analyses.conformance.simulation.delays import DelayInjectingLoop
 from quorate.analyses.conformance.simulation.external_service_hints import explain_refusal
-from quorate.analyses.conformance.simulation.network.kernel import POLLHUP, READABLE, WRITABLE, Kernel, kernel_of
+from quorate.analyses.conformance.simulation.network.kernel import POLLHUP, READABLE, WRITABLE, NetworkKernel, kernel_of
 from quorate.analyses.conformance.simulation.network.polling import current_events, descriptor_of, require_pollable
 from quorate.analyses.conformance.simulation.network.sockets import SimulatedSocket
 
@@ -59,7 +59,7 @@ class SocketLoop(DelayInjectingLoop):
     """The event loop layer that waits for simulated sockets."""
 
     @functools.cached_property
-    def kernel(self) -> Kernel:
+    def kernel(self) -> NetworkKernel:
         return kernel_of(self.scheduler)
 
     @functools.cached_property

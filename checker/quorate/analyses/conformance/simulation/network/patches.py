@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from quorate.analyses.conformance.simulation.network.addresses import LOOPBACK
-from quorate.analyses.conformance.simulation.network.kernel import Kernel, kernel_of
+from quorate.analyses.conformance.simulation.network.kernel import NetworkKernel, kernel_of
 from quorate.analyses.conformance.simulation.network.polling import (
     Epoll,
     Poll,
@@ -25,14 +25,16 @@ from quorate.analyses.conformance.simulation.network.tcp import socket_pair
 from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
 
 
-def _socketpair(kernel: Kernel, family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0) -> Any:
+def _socketpair(
+    kernel: NetworkKernel, family: int | None = None, type: int = socket.SOCK_STREAM, proto: int = 0
+) -> Any:
     if type != socket.SOCK_STREAM:
         kernel.scheduler.reject_unsupported("datagram socket pairs", "use two UDP sockets")
     pair = socket_pair(kernel, getattr(socket, "AF_UNIX", socket.AF_INET) if family is None else family)
     return tuple(SimulatedSocket(fileno=end.descriptor) for end in pair)
 
 
-def _gethostbyaddr(kernel: Kernel, host: str) -> tuple[str, list[str], list[str]]:
+def _gethostbyaddr(kernel: NetworkKernel, host: str) -> tuple[str, list[str], list[str]]:
     ip = kernel.tcp.resolve(host, 0)[0]
     names = {address: name for name, address in kernel.tcp.hosts.items()} | {LOOPBACK: "localhost", "::1": "localhost"}
     if ip not in names:
@@ -40,7 +42,7 @@ def _gethostbyaddr(kernel: Kernel, host: str) -> tuple[str, list[str], list[str]
     return names[ip], [], [ip]
 
 
-def _gethostbyname(kernel: Kernel, host: str) -> Any:
+def _gethostbyname(kernel: NetworkKernel, host: str) -> Any:
     return kernel.tcp.resolve(host, 0, socket.AF_INET, is_passive=True)[0]
 
 

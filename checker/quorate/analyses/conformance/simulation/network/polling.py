@@ -19,7 +19,7 @@ from quorate.analyses.conformance.simulation.network.kernel import (
     READABLE,
     STALE_DESCRIPTOR,
     WRITABLE,
-    Kernel,
+    NetworkKernel,
     kernel_of,
     os_error,
 )
@@ -41,7 +41,7 @@ def descriptor_of(file: Any) -> int:
     return descriptor
 
 
-def require_pollable(kernel: Kernel, descriptor: int) -> None:
+def require_pollable(kernel: NetworkKernel, descriptor: int) -> None:
     """Reject a real descriptor whose readiness depends on the world outside the test."""
     if descriptor >= STALE_DESCRIPTOR:
         return
@@ -49,7 +49,7 @@ def require_pollable(kernel: Kernel, descriptor: int) -> None:
         kernel.scheduler.reject_unsupported("real descriptors in a poll", OWN_DESCRIPTORS_HINT)
 
 
-def current_events(kernel: Kernel, descriptor: int, mask: int) -> int:
+def current_events(kernel: NetworkKernel, descriptor: int, mask: int) -> int:
     """Return the events of a simulated or real descriptor that are in `mask` or always reported."""
     if descriptor >= STALE_DESCRIPTOR:
         return kernel.events(descriptor) & (mask | POLLERR | POLLHUP | POLLNVAL)
@@ -60,7 +60,7 @@ def current_events(kernel: Kernel, descriptor: int, mask: int) -> int:
     return sum(events for _, events in poller.poll(0))
 
 
-def _wait_for(kernel: Kernel, descriptors: Iterable[int], is_ready: Callable[[], object], timeout: Any) -> None:
+def _wait_for(kernel: NetworkKernel, descriptors: Iterable[int], is_ready: Callable[[], object], timeout: Any) -> None:
     kernel.enter_call()
     real = [descriptor for descriptor in descriptors if descriptor < STALE_DESCRIPTOR]
     for descriptor in real:
@@ -72,7 +72,9 @@ def _wait_for(kernel: Kernel, descriptors: Iterable[int], is_ready: Callable[[],
     kernel.wait_until(is_ready, timeout)
 
 
-def simulated_select(kernel: Kernel, rlist: Any, wlist: Any, xlist: Any, timeout: Any = None, /) -> tuple[Any, ...]:
+def simulated_select(
+    kernel: NetworkKernel, rlist: Any, wlist: Any, xlist: Any, timeout: Any = None, /
+) -> tuple[Any, ...]:
     if timeout is not None and timeout < 0:
         raise ValueError("timeout must be non-negative")
     groups = [[(file, descriptor_of(file)) for file in files] for files in (rlist, wlist, xlist)]
@@ -181,7 +183,7 @@ def _wake_pollers() -> None:
         scheduler.kernel.wake()
 
 
-def create_pipe(real: Callable[..., tuple[int, int]], kernel: Kernel, *flags: int) -> tuple[int, int]:
+def create_pipe(real: Callable[..., tuple[int, int]], kernel: NetworkKernel, *flags: int) -> tuple[int, int]:
     ends = real(*flags)
     kernel.pipes.update(ends)
     return ends

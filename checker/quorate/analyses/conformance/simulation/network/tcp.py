@@ -13,7 +13,14 @@ from typing import Any
 
 from quorate.analyses.conformance.simulation.network.addresses import Address, routable
 from quorate.analyses.conformance.simulation.network.endpoints import KernelSocket
-from quorate.analyses.conformance.simulation.network.kernel import POLLERR, POLLHUP, POLLIN, POLLOUT, Kernel, os_error
+from quorate.analyses.conformance.simulation.network.kernel import (
+    POLLERR,
+    POLLHUP,
+    POLLIN,
+    POLLOUT,
+    NetworkKernel,
+    os_error,
+)
 from quorate.analyses.conformance.simulation.network.streams import (
     RECEIVE_WINDOW,
     Endpoint,
@@ -32,7 +39,7 @@ class TcpSocket(KernelSocket, asyncio.Protocol):
     tls = None
     """Sockets never speak the simulated TLS of asyncio streams."""
 
-    def __init__(self, kernel: Kernel, family: int) -> None:
+    def __init__(self, kernel: NetworkKernel, family: int) -> None:
         super().__init__(kernel, family, kernel.tcp)
         self.transport: MemoryTransport | None = None
         self.backlog: deque[TcpSocket] | None = None
@@ -219,10 +226,10 @@ class TcpSocket(KernelSocket, asyncio.Protocol):
             self.transport.close()
 
 
-class LocalDriver(Kernel):
+class LocalDriver(NetworkKernel):
     """A driver for the transports of a socket pair, which delivers at once and injects neither delays nor faults."""
 
-    def __init__(self, kernel: Kernel) -> None:
+    def __init__(self, kernel: NetworkKernel) -> None:
         self._kernel, self.scheduler, self.clock, self.faults = kernel, kernel.scheduler, kernel.clock, ()
 
     def choose_duration(self, operation: str) -> float:
@@ -236,7 +243,7 @@ class LocalDriver(Kernel):
         self._kernel.wake()
 
 
-def socket_pair(kernel: Kernel, family: int) -> tuple[TcpSocket, TcpSocket]:
+def socket_pair(kernel: NetworkKernel, family: int) -> tuple[TcpSocket, TcpSocket]:
     """Return two stream sockets that are connected within one process."""
     pair, driver = (TcpSocket(kernel, family), TcpSocket(kernel, family)), LocalDriver(kernel)
     first, second = (end.attach(driver, Endpoint(("", 0), ("", 0), end.context)) for end in pair)

@@ -9,7 +9,7 @@ from contextvars import Context
 
 from quorate.analyses.conformance.simulation.network.addresses import Address, is_group_address, routable
 from quorate.analyses.conformance.simulation.network.endpoints import KernelSocket
-from quorate.analyses.conformance.simulation.network.kernel import POLLERR, POLLIN, POLLOUT, Kernel, os_error
+from quorate.analyses.conformance.simulation.network.kernel import POLLERR, POLLIN, POLLOUT, NetworkKernel, os_error
 from quorate.analyses.conformance.simulation.network.streams import REORDER_DELAY, choose_fault
 
 MAX_DATAGRAM = {socket.AF_INET: 65_507, socket.AF_INET6: 65_527}
@@ -21,7 +21,7 @@ class UdpSocket(KernelSocket):
 
     type = socket.SOCK_DGRAM
 
-    def __init__(self, kernel: Kernel, family: int) -> None:
+    def __init__(self, kernel: NetworkKernel, family: int) -> None:
         super().__init__(kernel, family, kernel.udp)
         self._datagrams: deque[tuple[bytes, Address]] = deque()
 

@@ -15,7 +15,7 @@ from typing import Any
 from quorate.analyses.conformance.reported_steps import CONTEXT_LISTENER
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
-from quorate.analyses.conformance.simulation.simulated_host import CURRENT_INCARNATION, adopt_thread
+from quorate.analyses.conformance.simulation.threads.crashes import CURRENT_INCARNATION, adopt_thread
 from quorate.analyses.conformance.simulation.threads.existing_locks import ExistingLockPatcher
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
 from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import discard_thread_pools
