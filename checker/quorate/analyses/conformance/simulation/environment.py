@@ -14,6 +14,7 @@ from types import FrameType
 from typing import Any
 
 from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.network.patches import POLLER_CLASS_PATCHES
 from quorate.analyses.conformance.simulation.reference_patching import patch_references
 from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import POOL_METHOD_PATCHES
 from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
@@ -42,7 +43,7 @@ def simulated_environment(clock: VirtualClock) -> Iterator[Callable[[], None]]:
         def install() -> None:
             patches.close()
             patches.enter_context(patch_references(build_patches()))
-            for cls, name, method in (*POOL_METHOD_PATCHES, *_rejected_methods()):
+            for cls, name, method in (*POOL_METHOD_PATCHES, *POLLER_CLASS_PATCHES, *_rejected_methods()):
                 patches.callback(setattr, cls, name, vars(cls)[name])
                 setattr(cls, name, method)
 

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from threading import Thread
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, cast
 
 TargetMap: TypeAlias = dict[int, Any]
 """The objects to patch and their bound methods, keyed by `id`."""
@@ -260,6 +260,11 @@ def _owning_class(namespace: dict[str, Any], name: str) -> type | None:
     def owner_among(objects: Iterable[Any]) -> type | None:
         return next((obj for obj in objects if isinstance(obj, type) and vars(obj).get(name) is namespace[name]), None)
 
+    # Most classes are globals of their module. `selectors` has several that refer to patched functions.
+    module = sys.modules.get(str(namespace["__module__"]))
+    for obj in list(getattr(module, "__dict__", {}).values()):
+        if issubclass(type(obj), type) and any(referent is namespace for referent in gc.get_referents(obj)):
+            return cast(type, obj)
     # Built-in descriptors name their class, which is much faster than a heap scan. Most subclasses have none.
     owner = owner_among(getattr(obj, "__objclass__", None) for obj in namespace.values())
     return owner_among(gc.get_referrers(namespace)) if owner is None else owner

@@ -8,7 +8,7 @@ import os
 import select
 import selectors
 import socket
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from quorate.analyses.conformance.simulation.network.addresses import LOOPBACK
@@ -68,11 +68,23 @@ SIMULATED_FUNCTIONS: dict[Any, Callable[..., Any]] = {
     },
     select.select: simulated_select,
     getattr(select, "poll", None): lambda _: Poll(),
-    getattr(select, "epoll", None): lambda _, *args, **kwargs: Epoll(*args, **kwargs),
-    getattr(selectors, "KqueueSelector", None): lambda _: selectors.PollSelector(),
-    getattr(select, "kqueue", None): lambda kernel: kernel.scheduler.reject_unsupported("kqueue", "use select.poll"),
 }
 NETWORK_PATCHES: dict[Any, Any] = {
     **{real: _simulate(real, function) for real, function in SIMULATED_FUNCTIONS.items() if real is not None},
     **{real: wrap_pipe_call(real) for real in (os.read, os.write, os.close)},
 }
+
+
+def _poller_class_patches() -> Iterator[tuple[Any, str, Any]]:
+    if "epoll" in vars(select):
+        epoll = _simulate(vars(select)["epoll"], lambda _, *args, **kwargs: Epoll(*args, **kwargs))
+        yield select, "epoll", epoll
+        yield vars(selectors)["EpollSelector"], "_selector_cls", staticmethod(epoll)
+    if "kqueue" in vars(select):
+        kqueue = _simulate(vars(select)["kqueue"], lambda kernel: kernel.scheduler.reject_unsupported("kqueue"))
+        yield select, "kqueue", kqueue
+        yield selectors, "DefaultSelector", selectors.PollSelector
+
+
+POLLER_CLASS_PATCHES = tuple(_poller_class_patches())
+"""The owner, name and replacement of each poller class. A search for references to a class would scan the heap."""
