@@ -12,9 +12,9 @@ from types import SimpleNamespace
 import pytest
 
 from quorate import pause, schedules
+from quorate.analyses.conformance.simulation.preemption_pool import PreemptionPool
 from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR
-from quorate.analyses.conformance.simulation.threads.preemption_pool import PreemptionPool
-from quorate.analyses.conformance.simulation.threads.switch_points import SwitchPoint
+from quorate.analyses.conformance.simulation.switch_points import SwitchPoint
 from quorate.data.errors import NothingCheckedError, UsageError
 
 pytestmark = pytest.mark.slow

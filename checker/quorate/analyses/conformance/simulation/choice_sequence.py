@@ -11,12 +11,12 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from quorate.analyses.conformance.simulation.threads.preemption_pool import (
+from quorate.analyses.conformance.simulation.preemption_pool import (
     MAX_PREEMPTION_DELAY,
     Preemption,
     PreemptionPool,
 )
-from quorate.analyses.conformance.simulation.threads.switch_points import SwitchPoint
+from quorate.analyses.conformance.simulation.switch_points import SwitchPoint
 
 DELAYS = (0.0, 0.001, 0.01, 0.1, 1.0, 10.0, 100.0)
 """The extra delays that can be injected into an operation, in seconds."""

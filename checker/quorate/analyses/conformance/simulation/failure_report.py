@@ -11,8 +11,8 @@ from quorate.analyses.conformance.adapter import NotAsTheModel
 from quorate.analyses.conformance.format_steps import MAX_FULL_TRACE_STEPS, format_failing_run, recent_steps
 from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.analyses.conformance.simulation.choice_sequence import Schedule
+from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY, Preemption
 from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
-from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY, Preemption
 from quorate.analyses.conformance.tracebacks import remove_harness_frames, skip_leading_harness_frames
 from quorate.data.errors import QuorateError, UsageError, join_names
 

@@ -38,12 +38,12 @@ from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import (
     changed_globals,
     snapshot_globals,
 )
+from quorate.analyses.conformance.simulation.preemption_pool import PreemptionPool
 from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
 from quorate.analyses.conformance.simulation.run import run
 from quorate.analyses.conformance.simulation.run_statistics import RunStatistics
-from quorate.analyses.conformance.simulation.threads.preemption_pool import PreemptionPool
+from quorate.analyses.conformance.simulation.switch_points import is_in_packages
 from quorate.analyses.conformance.simulation.threads.scheduler import NO_PREEMPTION, TIME_LIMIT, NeverEnds
-from quorate.analyses.conformance.simulation.threads.switch_points import is_in_packages
 from quorate.data.errors import NothingCheckedError, QuorateError, UsageError, join_names
 from quorate.host import shell
 from quorate.language.model import as_model_instance

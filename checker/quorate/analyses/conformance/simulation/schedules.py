@@ -17,9 +17,9 @@ from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAUL
 from quorate.analyses.conformance.simulation.pytest_context import RunningTest
 from quorate.analyses.conformance.simulation.schedule_search import ScheduleSearch
 from quorate.analyses.conformance.simulation.sqlite_snapshots import snapshot_databases
+from quorate.analyses.conformance.simulation.switch_points import NEVER_PREEMPTED, is_in_packages
 from quorate.analyses.conformance.simulation.threads.existing_locks import patch_existing_locks
 from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT
-from quorate.analyses.conformance.simulation.threads.switch_points import NEVER_PREEMPTED, is_in_packages
 from quorate.analyses.conformance.simulation.unsupported_apis import install_audit_hook
 from quorate.analyses.conformance.simulation.watchdog import Watchdog
 from quorate.data.errors import UsageError, did_you_mean, join_names

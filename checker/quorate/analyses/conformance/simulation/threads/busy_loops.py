@@ -8,9 +8,9 @@ from typing import Any
 
 from quorate.analyses.conformance.simulation.deadlock_report import BusyLoop
 from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import PinnedValue
-from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY
+from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
+from quorate.analyses.conformance.simulation.switch_points import SwitchPoint
 from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, SimThread, ThreadScheduler
-from quorate.analyses.conformance.simulation.threads.switch_points import SwitchPoint
 
 ITERATION_SECONDS = {"for": 1e-6, "while": 1e-5}
 TIME_SLICE = 1_000

@@ -12,10 +12,10 @@ import weakref
 from _thread import get_ident
 from types import CodeType, FrameType
 
+from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
+from quorate.analyses.conformance.simulation.switch_points import CodePoints, SwitchPoint
 from quorate.analyses.conformance.simulation.threads.busy_loops import LoopTimer
-from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
-from quorate.analyses.conformance.simulation.threads.switch_points import CodePoints, SwitchPoint
 from quorate.analyses.conformance.simulation.threads.tracing import Tracer, is_displaced, stack
 
 ATOMIC_FUNCTIONS = ("__del__", "_find_and_load")

@@ -18,7 +18,7 @@ from typing import Any, ClassVar, NoReturn, Protocol
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.deadlock_report import BusyLoop, describe_waits
-from quorate.analyses.conformance.simulation.threads.preemption_pool import MAX_PREEMPTION_DELAY
+from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.data.errors import UsageError
 
 MAX_SWITCHES = 100_000

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from types import CodeType, FrameType
 from typing import Any, Protocol
 
-from quorate.analyses.conformance.simulation.threads.switch_points import CodeIndex, CodePoints
+from quorate.analyses.conformance.simulation.switch_points import CodeIndex, CodePoints
 
 TOOL_IDS = (4, 3)
 """The `sys.monitoring` IDs that are not reserved for debuggers, coverage tools, profilers and optimizers."""

@@ -16,7 +16,7 @@ import random
 from collections.abc import Collection
 from typing import NamedTuple
 
-from quorate.analyses.conformance.simulation.threads.switch_points import CodeIndex, SwitchPoint, is_in_packages
+from quorate.analyses.conformance.simulation.switch_points import CodeIndex, SwitchPoint, is_in_packages
 
 MAX_PREEMPTION_DELAY = 0.1
 """The longest time that a runnable thread is descheduled, in seconds. This is realistic for a busy machine."""
