@@ -49,7 +49,7 @@ SECTIONS = {
         "why explain_property rerun state_graph compare mend layout_report title milestone"
     ),
     "Testing code": _exports(
-        "Adapter covers stateful judged check_log schedules step during pause Machine NotAsTheModel"
+        "Adapter covers stateful judged check_log schedules step during pause Machine NotAsTheModel NeverEnds"
     ),
     "Databases": _exports(
         "Postgres MySQL MariaDB SQLite table transaction autocommit F "

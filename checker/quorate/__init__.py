@@ -79,6 +79,7 @@ if TYPE_CHECKING:
     from quorate.analyses.conformance.simulation.pause import pause as pause
     from quorate.analyses.conformance.simulation.schedules import schedules as schedules
     from quorate.analyses.conformance.simulation.simulated_host import Machine as Machine
+    from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds as NeverEnds
     from quorate.analyses.conformance.stateful import stateful as stateful
     from quorate.analyses.diff.diff import compare as compare
     from quorate.analyses.probabilistic.analysis import how_likely as how_likely

@@ -9,10 +9,9 @@ from threading import Event, Thread, Timer, get_ident
 
 import pytest
 
-from quorate import schedules
+from quorate import NeverEnds, schedules
 from quorate.analyses.conformance.simulation import watchdog
 from quorate.analyses.conformance.simulation.threads import busy_loops
-from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds
 
 pytestmark = pytest.mark.slow
 needs_signals = pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs POSIX signals")
@@ -22,7 +21,9 @@ needs_signals = pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="nee
 def low_limits(monkeypatch):
     monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.05)
     monkeypatch.setattr(busy_loops, "MAX_LONE_SPINS", 100)
-    monkeypatch.setattr(busy_loops, "MAX_ITERATIONS", 2_000)
+    monkeypatch.setattr(busy_loops, "MAX_STUCK_SECONDS", 0.05)
+    monkeypatch.setattr(busy_loops, "MAX_COMPUTING_SECONDS", 0.2)
+    monkeypatch.setattr(busy_loops, "SAMPLE", 1_000)
 
 
 def waits_for_event():
@@ -101,6 +102,62 @@ def test_polling_the_clock_without_threads_passes():
             pass
 
     schedules(runs=3)(test)()
+
+
+class Counter:
+    __slots__ = ("value",)
+
+
+def count_in_slot():
+    counter = Counter()
+    counter.value = 0
+    while counter.value < 30_000:
+        counter.value += 1
+
+
+def count_to_five():
+    n = 0
+    while n < 5:
+        n += 1
+
+
+def repeat_short_loop():
+    for _ in range(8_000):
+        count_to_five()
+
+
+def count_far():
+    n = 0
+    while n < 60_000:
+        n += 1
+
+
+@pytest.mark.parametrize("compute", [count_in_slot, repeat_short_loop, count_far])
+def test_computation_is_neither_endless_nor_late(compute):
+    def test():
+        thread = Thread(target=compute)
+        thread.start()
+        thread.join(0.5)
+        assert not thread.is_alive()
+
+    schedules(runs=1)(test)()
+
+
+@needs_signals
+def test_computation_without_threads_takes_no_virtual_time(monkeypatch):
+    monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.02)
+
+    def compute():
+        total = 0
+        for n in range(3_000_000):
+            total += n
+
+    def test():
+        start = time.monotonic()
+        compute()
+        assert time.monotonic() == start
+
+    schedules(runs=1)(test)()
 
 
 def spin():

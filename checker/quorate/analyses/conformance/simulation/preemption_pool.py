@@ -53,6 +53,8 @@ class PreemptionPool:
         """The reasons why threads could not be preempted."""
         self.has_busy_wait = False
         """True once a run without threads has spun. Later runs are then traced from their start."""
+        self.endless_loops: set[str] = set()
+        """The locations of the loops that were reported as nonterminating."""
         self._sites: dict[Site, dict[int, None]] = {}
         self._sites_by_module: dict[str, list[Site]] = {}
         self._unswept: dict[str, list[Site]] = {}

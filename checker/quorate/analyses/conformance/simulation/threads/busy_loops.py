@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from types import FrameType
+from types import FrameType, MemberDescriptorType
 from typing import Any
 
 from quorate.analyses.conformance.simulation.deadlock_report import BusyLoop
@@ -11,18 +11,28 @@ from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import Pin
 from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.analyses.conformance.simulation.switch_points import SwitchPoint
 from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, SimThread, ThreadScheduler
+from quorate.analyses.conformance.simulation.virtual_time import real_function
 
-ITERATION_SECONDS = {"for": 1e-6, "while": 1e-5}
+ITERATION_SECONDS = 1e-7
 TIME_SLICE = 1_000
 """The number of iterations after which a computing thread lets the others run."""
 SPIN_CHECK = 25
 """A `while` loop spins if its variables are unchanged after this many iterations."""
-LONG_LOOP = 100_000
-"""After this many iterations without blocking, any loop may be a busy wait, and time passes faster."""
-MAX_ITERATIONS = 500_000
-"""A thread that computes for this many iterations without blocking is reported as nonterminating."""
+SAMPLE = 10_000
+"""The number of iterations after which a loop whose variables change is treated as a computation or as polling."""
+LONG_LOOP = 3_000_000
+"""After this many iterations without blocking, any loop may be waiting for a timer, and time passes faster."""
 MAX_LONE_SPINS = 1_000
-"""A loop that passes this many spin checks while only busy loops run is reported as nonterminating."""
+"""A loop is stuck once it has passed this many spin checks while only busy loops ran."""
+MAX_STUCK_SECONDS = 3.0
+"""The CPU time without blocking after which a stuck loop is reported as nonterminating."""
+MAX_COMPUTING_SECONDS = 60.0
+"""The CPU time without blocking after which any loop is reported as nonterminating."""
+POLLING_NAMES = frozenset(
+    {"is_set", "is_alive", "done", "empty", "locked", "now", "time", "monotonic", "perf_counter"}
+    | {"time_ns", "monotonic_ns", "perf_counter_ns"}
+)
+"""A `while` loop in a function that uses one of these names probably waits for another thread or for the clock."""
 MAX_SPIN_INTERVAL = 100.0
 MAX_SPIN_DEPTH = 3
 """The length of the attribute paths along which a loop's variables are compared."""
@@ -39,37 +49,74 @@ class LoopTimer:
 
     def _reset(self) -> None:
         self._iterations = self._computing = self._lone_spins = 0
+        self._cpu_start: float | None = None
         self._waited = 0.0
         self._variables: dict[str, list[PinnedValue]] = {}
         self._counts: dict[str, int] = {}
         self._last_seen = self._scheduler.clock.now, self._thread.blocks
 
-    def on_iteration(self, frame: FrameType, point: SwitchPoint) -> None:
-        """Count a backward jump. Let time pass if the loop spins or has used up its time slice."""
-        scheduler = self._scheduler
+    def on_iteration(self, frame: FrameType, point: SwitchPoint) -> bool:
+        """Count a backward jump. Let time pass if the loop spins or has used up its time slice.
+
+        Return False if the loop is a computation in a run without threads, which needs no tracing.
+        """
+        scheduler, needs_tracing = self._scheduler, True
         if self._last_seen != (scheduler.clock.now, self._thread.blocks):
             # The thread has blocked, or its event loop has finished a callback.
             self._reset()
         self._iterations += 1
         self._computing += 1
-        if self._computing >= MAX_ITERATIONS or self._lone_spins >= MAX_LONE_SPINS:
-            scheduler.fail_as_endless(self._iterations, BusyLoop(point.label))
-        elif point.loop == "while" and self._is_spinning(frame, point):
+        is_slice_over = not self._iterations % TIME_SLICE
+        if is_slice_over:
+            self._fail_if_endless(point)
+        if point.loop == "while" and self._is_spinning(frame, point):
             self.has_spun, self._computing = True, 0
+            if self._is_stuck and not is_slice_over:
+                return True
             self._spin(point)
-        elif self._iterations % TIME_SLICE:
-            return
-        elif self._computing > LONG_LOOP:
+        elif not is_slice_over:
+            return True
+        elif self._computing >= SAMPLE and self._may_be_waiting(frame, point):
             self._spin(point)
+        elif scheduler.started_count:
+            scheduler.wait(scheduler.clock.now + TIME_SLICE * ITERATION_SECONDS, BusyLoop(point.label))
         else:
-            scheduler.wait(scheduler.clock.now + TIME_SLICE * ITERATION_SECONDS[str(point.loop)], BusyLoop(point.label))
+            needs_tracing = self._computing < SAMPLE or bool(self._iterations % SAMPLE)
         self._last_seen = scheduler.clock.now, self._thread.blocks
+        return needs_tracing
+
+    @property
+    def _is_stuck(self) -> bool:
+        return self._lone_spins >= MAX_LONE_SPINS
+
+    def _fail_if_endless(self, point: SwitchPoint) -> None:
+        """End the run if the thread has not blocked for too much CPU time. No number of iterations is too many."""
+        now, known = real_function("thread_time")(), self._scheduler.choices.pool.endless_loops
+        self._cpu_start = now if self._cpu_start is None else self._cpu_start
+        is_stuck = self._is_stuck and self._computing < TIME_SLICE
+        limit = MAX_STUCK_SECONDS if is_stuck else MAX_COMPUTING_SECONDS
+        # The runs that confirm the failure need not take as long as the one that found it.
+        is_repetition = point.location in known and (is_stuck or self._iterations >= 10 * SAMPLE)
+        if now - self._cpu_start >= limit or is_repetition:
+            known.add(point.location)
+            self._scheduler.fail_as_endless(self._iterations, BusyLoop(point.label))
+
+    def _may_be_waiting(self, frame: FrameType, point: SwitchPoint) -> bool:
+        """Return whether to speed up time for a loop whose variables change. A computation must not cause timeouts."""
+        if point.loop == "while" and not POLLING_NAMES.isdisjoint(frame.f_code.co_names):
+            return True
+        pending = self._scheduler.pending_waits()
+        if not pending or self._computing > LONG_LOOP:
+            return bool(pending)
+        are_sleeps = all(resource is None for resource in pending)
+        return point.loop == "while" and (are_sleeps or self._waited < 2 * MAX_PREEMPTION_DELAY)
 
     def _is_spinning(self, frame: FrameType, point: SwitchPoint) -> bool:
         count = self._counts[point.location] = self._counts.get(point.location, 0) + 1
         if count % SPIN_CHECK:
             return False
-        values = [*frame.f_locals.values(), *map(frame.f_globals.get, frame.f_code.co_names)]
+        # The frame tells repeated calls of a function from one call that spins.
+        values = [frame, *frame.f_locals.values(), *map(frame.f_globals.get, frame.f_code.co_names)]
         before, self._variables[point.location] = self._variables.get(point.location), _snapshot(values)
         is_spinning = before == self._variables[point.location]
         if not is_spinning and self._computing <= SPIN_CHECK:
@@ -82,11 +129,27 @@ class LoopTimer:
         scheduler = self._scheduler
         interval = min(MIN_LATENCY + self._waited, max(MAX_PREEMPTION_DELAY, self._waited / 10))
         # A loop whose variables change may be a finite computation, which should not trigger long timeouts.
-        interval = min(interval, 1.0 if self._computing else MAX_SPIN_INTERVAL)
+        interval = min(interval, 1.0 if self._computing or self._is_stuck else MAX_SPIN_INTERVAL)
         start, resumed = scheduler.clock.now, scheduler.resumed_count
         scheduler.wait(min(start + interval, scheduler.next_wakeup(except_busy=True)), BusyLoop(point.label))
         self._waited += scheduler.clock.now - start
-        self._lone_spins = self._lone_spins + 1 if scheduler.resumed_count == resumed else 0
+        if scheduler.resumed_count != resumed:
+            self._lone_spins = 0
+        elif not self._computing:
+            self._lone_spins += 1
+
+
+def _attributes(value: object) -> list[Any]:
+    """Return the values in the `__dict__` and the slots of `value`."""
+    found: list[Any] = []
+    with suppress(AttributeError, TypeError):
+        found += object.__getattribute__(value, "__dict__").values()
+    for cls in type(value).__mro__:
+        for member in vars(cls).values() if "__slots__" in vars(cls) else ():
+            if isinstance(member, MemberDescriptorType):
+                with suppress(AttributeError):
+                    found.append(member.__get__(value))
+    return found
 
 
 def _snapshot(values: list[Any]) -> list[PinnedValue]:
@@ -106,7 +169,6 @@ def _snapshot(values: list[Any]) -> list[PinnedValue]:
                 if len(value) <= SPIN_CHECK:
                     attributes += value.values() if issubclass(cls, dict) else value
             elif cls.__module__ != "builtins" and not cls.__module__.startswith("quorate."):
-                with suppress(AttributeError, TypeError):
-                    attributes += object.__getattribute__(value, "__dict__").values()
+                attributes += _attributes(value)
         values = attributes
     return [PinnedValue(value) for value in snapshot]

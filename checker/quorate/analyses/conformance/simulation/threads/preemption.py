@@ -31,7 +31,9 @@ class _ThreadProgress:
     """The switch points that one thread has passed."""
 
     def __init__(self, scheduler: ThreadScheduler, thread: SimThread) -> None:
-        self.thread, self.loops = thread, LoopTimer(scheduler, thread)
+        thread.loops = thread.loops or LoopTimer(scheduler, thread)
+        self.thread = thread
+        self.loops: LoopTimer = thread.loops
         self.occurrences: dict[str, int] = {}
         self.last_offsets: dict[int, int] = {}
         """The last watched instruction of each frame, by the frame's identity."""
@@ -92,7 +94,7 @@ class PreemptionInjector:
             return
         previous, progress.last_offsets[id(frame)] = progress.last_offsets.get(id(frame)), offset
         for point in points.watched[offset]:
-            if not point.sources or previous in point.sources:
+            if (not point.sources or previous in point.sources) and self._progress:
                 self._on_point(frame, points, point, progress)
         progress.calling = points.callees.get(offset)
         progress.returned_from = points.code.co_name if offset in points.returns else ""
@@ -109,8 +111,10 @@ class PreemptionInjector:
         try:
             if scheduler.started_count and not scheduler.is_ending:
                 self._count_and_preempt(frame, point, progress)
-            if point.loop is not None:
-                progress.loops.on_iteration(frame, point)
+            if point.loop is not None and not progress.loops.on_iteration(frame, point):
+                # Compute at full speed until the watchdog looks again or a thread starts.
+                scheduler.tracer = None
+                self.stop()
         finally:
             if switches != scheduler.switches:
                 _refresh_locals(frame, point)

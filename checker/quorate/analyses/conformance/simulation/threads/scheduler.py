@@ -49,6 +49,7 @@ class SimThread:
         "gate",
         "ident",
         "is_halted",
+        "loops",
         "name",
         "number",
         "release_joiners",
@@ -65,6 +66,8 @@ class SimThread:
         """The position in the order of starts, or 0 for the test's own thread."""
         self.blocks = 0
         """The number of waits for a lock or another resource."""
+        self.loops: Any = None
+        """The timer of the thread's loops, which outlives a pause in tracing."""
         self.waits_for: object = None
         self.is_halted = False
         """True once the thread's machine has crashed. The thread then runs only to exit at the end of the run."""
@@ -155,6 +158,11 @@ class ThreadScheduler:
                 if entry[3] == entry[2].wakeup_epoch and not isinstance(entry[2].waits_for, BusyLoop)
             )
         return wakeups[0][0] if wakeups else math.inf
+
+    def pending_waits(self) -> list[object]:
+        """Return the resource of each wait that has a deadline, or None for a sleep. Busy loops are left out."""
+        waits = [thread.waits_for for _, _, thread, epoch in self._wakeups if epoch == thread.wakeup_epoch]
+        return [resource for resource in waits if not isinstance(resource, BusyLoop)]
 
     def fail_as_endless(self, iterations: int, loop: BusyLoop) -> None:
         """End the run because the calling thread does not leave `loop`."""
