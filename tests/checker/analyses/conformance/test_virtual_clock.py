@@ -2,6 +2,7 @@
 
 import _thread
 import datetime
+import importlib
 import os
 import pickle
 import queue
@@ -18,7 +19,7 @@ import pytest
 import time_machine
 
 from quorate import Adapter, Bool, Model, action, schedules, step
-from quorate.analyses.conformance.simulation.builtin_redirection import BuiltinRedirection
+from quorate.analyses.conformance.simulation.virtual_time import VirtualFunction
 from quorate.data.errors import UsageError
 
 HOUR = 3600
@@ -50,7 +51,6 @@ def simulate(body, runs=2):
     test()
 
 
-# Tuples and partials cannot be patched from outside, like the references that C extensions hold.
 CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "thread_time")
 SECONDS = tuple(partial(getattr(time, name)) for name in CLOCKS)
 NANOSECONDS = tuple(partial(getattr(time, f"{name}_ns")) for name in CLOCKS)
@@ -79,6 +79,55 @@ def test_stored_references_read_virtual_time():
     simulate(body)
     assert len(random_bytes) == 1
     assert URANDOM(16) not in random_bytes
+
+
+class Timer:
+    attribute = time.monotonic
+    static = staticmethod(time.monotonic)
+    keyword = staticmethod(partial(lambda clock: clock(), clock=time.monotonic))
+
+    def default(self, *, clock=time.monotonic):
+        return clock()
+
+
+def test_clocks_in_classes_and_keywords_are_patched_and_restored():
+    def read():
+        timer = Timer()
+        return {timer.attribute(), timer.static(), Timer.static(), timer.keyword(), timer.default()}
+
+    def body():
+        time.sleep(5)
+        assert read() == {5}
+
+    for _ in range(200):
+        read()
+    simulate(body)
+    assert Timer.attribute is Timer.static is Timer.default.__kwdefaults__["clock"] is SECONDS[1].func is time.monotonic
+    assert isinstance(time.monotonic, type(len))
+
+
+def test_wall_clock_is_virtual_even_in_a_tuple_or_list():
+    holders, readings = ((time.time,), [time.time]), set()
+    simulate(lambda: readings.update(holder[0]() for holder in holders))
+    assert readings == {1_700_000_000}
+
+
+@pytest.mark.slow
+def test_module_imported_during_a_run_gets_the_real_clock_back(tmp_path, monkeypatch):
+    (tmp_path / "late_timer.py").write_text("from time import monotonic\nclass Timer:\n    now = monotonic\n")
+    monkeypatch.syspath_prepend(tmp_path)
+    readings = set()
+
+    def body():
+        module = importlib.import_module("late_timer")
+        time.sleep(5)
+        readings.update([module.monotonic(), module.Timer().now()])
+
+    simulate(body)
+    module = sys.modules.pop("late_timer")
+    assert readings == {5}
+    assert module.monotonic is time.monotonic
+    assert time.monotonic() <= module.Timer().now() <= time.monotonic()
 
 
 def test_call_sites_that_the_interpreter_has_specialized_are_redirected():
@@ -153,7 +202,7 @@ def test_sqlite_reads_virtual_time(expression, expected):
 
 def test_only_built_in_functions_are_redirected():
     with mock.patch("time.sleep"), pytest.raises(UsageError, match=r"cannot simulate time\.sleep"):
-        BuiltinRedirection(time, "sleep", print)
+        VirtualFunction(time, "sleep", print)
 
 
 def test_mocked_clock_stays_in_place():

@@ -15,7 +15,6 @@ from typing import Any
 
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.network.patches import POLLER_CLASS_PATCHES
-from quorate.analyses.conformance.simulation.reference_patching import patch_references
 from quorate.analyses.conformance.simulation.threads.multiprocessing_pools import POOL_METHOD_PATCHES
 from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
 from quorate.analyses.conformance.simulation.unsupported_apis import build_patches
@@ -38,17 +37,20 @@ PROCESS_HINT = "use a ThreadPoolExecutor or a thread in the test"
 @contextmanager
 def simulated_environment(clock: VirtualClock) -> Iterator[Callable[[], None]]:
     """Install virtual time and all other patches. Yield a function that also patches the modules imported since."""
-    with use_virtual_time(clock), ExitStack() as patches:
+    with use_virtual_time(clock, build_patches) as repatch, ExitStack() as patches:
 
-        def install() -> None:
-            patches.close()
-            patches.enter_context(patch_references(build_patches()))
+        def patch_methods() -> None:
             for cls, name, method in (*POOL_METHOD_PATCHES, *POLLER_CLASS_PATCHES, *_rejected_methods()):
                 patches.callback(setattr, cls, name, vars(cls)[name])
                 setattr(cls, name, method)
 
-        install()
-        yield install
+        def reinstall() -> None:
+            patches.close()
+            repatch()
+            patch_methods()
+
+        patch_methods()
+        yield reinstall
 
 
 def _rejected_methods() -> Iterator[tuple[type, str, Any]]:

@@ -1,6 +1,7 @@
-"""Patching of references to locks, and to functions that bypass the scheduler, that were captured before a run.
+"""Patching of references to locks, clocks and functions that bypass the scheduler, that were captured before a run.
 
-The garbage collector finds them in modules, default arguments, closures, dicts, classes and instances.
+The garbage collector finds them in modules, default arguments, closures, dicts, classes, instances, static
+methods and partials.
 """
 
 from __future__ import annotations
@@ -228,7 +229,12 @@ def _sites_in_object(holder: Any, targets: TargetMap) -> Iterator[PatchSite]:
     elif isinstance(holder, types.CellType):
         if id(holder.cell_contents) in targets:
             yield _make_site(partial(setattr, holder, "cell_contents"), holder.cell_contents, targets)
+    elif isinstance(holder, staticmethod):
+        if id(holder.__func__) in targets:
+            yield _make_site(partial(staticmethod.__init__, holder), holder.__func__, targets)
     elif not type(holder).__module__.startswith(SIMULATION_PACKAGE):
+        if isinstance(holder, partial) and id(holder.func) in targets:
+            yield _make_site(partial(_set_partial_function, holder), holder.func, targets)
         yield from _sites_in_object(getattr(holder, "__dict__", {}), targets)
         for name, slot in _slot_descriptors(type(holder)):
             value = getattr(holder, name, None)
@@ -237,6 +243,12 @@ def _sites_in_object(holder: Any, targets: TargetMap) -> Iterator[PatchSite]:
                     # Skip read-only slots.
                     slot.__set__(holder, value)
                     yield _make_site(partial(slot.__set__, holder), value, targets)
+
+
+def _set_partial_function(holder: Any, function: Any) -> None:
+    """Set the read-only `func` of a partial. Its arguments stay, because a call in progress borrows their tuple."""
+    if callable(function):
+        vars(partial)["__setstate__"](holder, (function, holder.args, holder.keywords, vars(holder)))
 
 
 def _set_class_attr(owner: type, name: str, original: Any, value: Any) -> None:

@@ -1,13 +1,14 @@
 """Virtual time and deterministic randomness for `time`, `datetime`, `random` and `os.urandom`.
 
-time-machine redirects the functions that read the wall clock, and `BuiltinRedirection` redirects the others. Both
-change the function objects themselves, so it does not matter where or when a reference to one was stored.
+time-machine redirects the functions that read the wall clock, wherever a reference to one is stored. It leaves out the
+other clocks, `sleep` and `urandom`, which go through `patch_references`.
 """
 
 from __future__ import annotations
 
 import datetime
 import os
+import pkgutil
 import random
 import sys
 import time
@@ -20,8 +21,9 @@ from typing import Any
 
 import time_machine
 
-from quorate.analyses.conformance.simulation.builtin_redirection import BuiltinRedirection
 from quorate.analyses.conformance.simulation.clock import NANOSECONDS, START_TIME, VirtualClock
+from quorate.analyses.conformance.simulation.reference_patching import patch_references
+from quorate.data.errors import UsageError
 
 HARDWARE_ADDRESS = 0x02_00_00_00_00_01
 EPOCH = datetime.datetime(1970, 1, 1)
@@ -29,8 +31,13 @@ MICROSECOND = datetime.timedelta(microseconds=1)
 
 
 @contextmanager
-def use_virtual_time(clock: VirtualClock) -> Iterator[None]:
-    """Make the threads of `clock` read it through every clock of the standard library during this block."""
+def use_virtual_time(
+    clock: VirtualClock, build_patches: Callable[[], dict[Any, Any]] = dict
+) -> Iterator[Callable[[], None]]:
+    """Make the threads of `clock` read it through every clock of the standard library during this block.
+
+    The result of `build_patches` is applied in the same scan. Yield a function that patches the modules imported since.
+    """
     with ExitStack() as stack:
         stack.callback(random.setstate, random.getstate())
         stack.callback(setattr, VirtualClock, "current", VirtualClock.current)
@@ -44,10 +51,16 @@ def use_virtual_time(clock: VirtualClock) -> Iterator[None]:
         if getattr(sys.modules.get("freezegun.api"), "freeze_factories", None):
             stack.enter_context(_drive_freezegun(sys.modules["freezegun.api"], clock))
         stack.enter_context(_drive_time_machine(clock))
-        # These come last, because time-machine must find `clock_gettime` unchanged when it starts and stops.
-        for redirection in REDIRECTIONS.values():
-            stack.enter_context(redirection.applied())
-        yield
+        patches = stack.enter_context(ExitStack())
+
+        def repatch() -> None:
+            patches.close()
+            # This dict cannot be a constant, because time-machine changes the hash of `clock_gettime`.
+            clocks = {function.real: function for function in REPLACEMENTS.values()}
+            patches.enter_context(patch_references(build_patches() | clocks))
+
+        repatch()
+        yield repatch
 
 
 @contextmanager
@@ -86,7 +99,7 @@ def _without_mocks() -> Iterator[None]:
 def _drive_freezegun(api: Any, clock: VirtualClock) -> Iterator[None]:
     """Start `clock` at the time that an active freezegun has set, and make freezegun's fakes follow `clock`."""
     clock.start_ns = (api.freeze_factories[-1].time_to_freeze - EPOCH) // MICROSECOND * 1000
-    api.freeze_factories.append(lambda: EPOCH + api.real_time_ns() // 1000 * MICROSECOND)
+    api.freeze_factories.append(lambda: EPOCH + time.time_ns() // 1000 * MICROSECOND)
     # For ignored modules, here all of them, the fakes of `time` call the built-in functions.
     api.ignore_lists.append(("",))
     try:
@@ -96,21 +109,41 @@ def _drive_freezegun(api: Any, clock: VirtualClock) -> Iterator[None]:
         api.ignore_lists.pop()
 
 
-def _redirect(module: types.ModuleType, name: str, virtual: Callable[..., Any]) -> BuiltinRedirection:
-    """Return a redirection under which simulated threads call `virtual` with their clock as the first argument."""
+class VirtualFunction:
+    """A replacement for a built-in function. In simulated threads, it calls `virtual` with their clock.
 
-    def dispatch(real: Callable[..., Any], /, *args: Any) -> Any:
+    Like a built-in function, it does not bind as a method. A reference that outlives the run remains usable.
+    """
+
+    __slots__ = ("__weakref__", "real", "virtual")
+
+    def __init__(self, module: types.ModuleType, name: str, virtual: Callable[..., Any]) -> None:
+        self.real: Callable[..., Any] = getattr(module, name)
+        self.virtual = virtual
+        if not isinstance(self.real, types.BuiltinFunctionType):
+            message = f"cannot simulate {module.__name__}.{name}, because it has been replaced by {self.real!r}"
+            hint = "import quorate.schedules at the top of the test module, before any clock is mocked"
+            raise UsageError(message, hint=hint)
+
+    def __call__(self, *args: Any) -> Any:
         clock = VirtualClock.current
         if clock is None or get_ident() not in clock.thread_ids:
-            return real(*args)
-        return virtual(clock, *args) if args else virtual(clock)
+            return self.real(*args)
+        return self.virtual(clock, *args) if args else self.virtual(clock)
 
-    return BuiltinRedirection(module, name, dispatch)
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.real, name)
+
+    def __repr__(self) -> str:
+        return repr(self.real)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return pkgutil.resolve_name, (f"{self.real.__module__}:{self.real.__name__}",)
 
 
 def real_function(name: str) -> Callable[..., Any]:
     """Return a version of a function such as `monotonic` or `sleep` that uses real time in simulated threads too."""
-    return REDIRECTIONS[name].real
+    return REPLACEMENTS[name].real
 
 
 def _clock_gettime_ns(clock: VirtualClock, clock_id: int) -> int:
@@ -135,8 +168,8 @@ VIRTUAL_FUNCTIONS: dict[types.ModuleType, dict[str, Callable[..., Any]]] = {
     },
 }
 """The functions that time-machine does not cover, with their virtual implementations. Some exist only on Unix."""
-REDIRECTIONS = {
-    name: _redirect(module, name, virtual)
+REPLACEMENTS = {
+    name: VirtualFunction(module, name, virtual)
     for module, functions in VIRTUAL_FUNCTIONS.items()
     for name, virtual in functions.items()
     if hasattr(module, name)
