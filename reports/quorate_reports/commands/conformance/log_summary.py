@@ -62,7 +62,8 @@ def _write_unused_lines(page: TextPage, reader: LogReader, prefix: str) -> None:
             (f"{prefix}the adapter ignored {pluralize(reader.ignored, reader.unit)} of {reader.line_count:,}", DIM)
         )
     if reader.duplicates:
-        page.line((f"{prefix}dropped {pluralize(reader.duplicates, 'duplicate span')}", DIM))
+        noun = "duplicate log record" if reader.unit == "log record" else "duplicate span"
+        page.line((f"{prefix}dropped {pluralize(reader.duplicates, noun)}", DIM))
     if reader.other_signals:
         page.line(
             (f"{prefix}skipped {pluralize(reader.other_signals, 'record')} of other signals, such as metrics", DIM)

@@ -18,7 +18,7 @@ from quorate.analyses.conformance.adapter import NotAsTheModel
 from quorate.analyses.conformance.id_binding import IdBindings
 from quorate.analyses.conformance.logs.records import RecordStream
 from quorate.analyses.conformance.logs.timestamps import LogClock
-from quorate.data.errors import Exit
+from quorate.data.errors import Exit, NothingCheckedError
 
 EXPORTS = Path(__file__).parent / "exports"
 LOCK = """\
@@ -58,6 +58,11 @@ class Log(Adapter):
 
 class PerKey(Log):
     per = "Key"
+
+
+class BareEnds(Log):
+    def observe(self, line):
+        return super().observe(line) if "msg" in line else line
 
 
 class Lenient(Log):
@@ -217,6 +222,50 @@ def test_unusable_log_is_refused(adapters, files, message):
         check_log(adapters["Log"], *write(*files))
 
 
+@pytest.mark.parametrize(
+    ("first", "second", "code"),
+    [
+        ("2026-01-01 10:00:01 CET", "2026-01-01 10:00:02 CET", 0),
+        ("2026-01-01 10:00:01 CET", "2026-01-01 11:00:02 EST", 2),
+        ("2026-01-01 10:00:01 UTC", "2026-01-01 10:00:02 UTC+1", 2),
+        ("2026-01-01T11:00:01+01:00", "2026-01-01 10:00:02 GMT", 0),
+    ],
+)
+def test_named_time_zones_are_never_ignored(report, first, second, code):
+    assert report([line("acquire", "a", first)], [line("release", "a", second)])[0] == code
+
+
+def test_timestamps_may_change_their_form_within_a_file(report):
+    now, reset = 1_797_000_000, {"msg": "reset", "time": 1_797_000_000}
+    a = [line("acquire", "a", now + 1), line("release", "a", now + 3)]
+    assert report(a, [reset, line("acquire", "b", (now + 2) * 1000)])[0] == Exit.SAFETY
+    local = [line("acquire", "a", "2027-01-01 00:00:00")]
+    assert report(local, [reset, line("release", "a", "2027-01-01 00:00:01")])[0] == Exit.USAGE
+
+
+@pytest.mark.parametrize("key", [{}, {"k": "x"}])
+@pytest.mark.parametrize("others", [[], [[{"msg": "reset", "time": 0}]]])
+def test_step_must_end_in_the_slice_where_it_began(adapters, key, others):
+    files = write([line("acquire", "a", 1, begins=1, **key), line("acquire", "a", 2, ends=1, k="y")], *others)
+    with pytest.raises(UsageError, match="ends a step for y"):
+        check_log(adapters["PerKey"], *files)
+
+
+def test_explanation_includes_the_steps_with_a_begin_and_an_end(adapters, quorate):
+    def call(name, w):
+        return [line(name, w, k="x", begins=1), {"ends": 1}]
+
+    files = write([*call("acquire", "a"), *call("acquire", "b"), *call("release", "b"), *call("acquire", "a")])
+    result = quorate("check-log", "lock.py:BareEnds", *files, "--explain")
+    inferred = result.out.partition("happened:")[2].partition("reproduce")[0].strip().splitlines()
+    assert [text.partition(":")[0] for text in inferred] == ["between lines 2 and 4"]
+
+
+def test_log_in_which_no_step_ends_does_not_pass(adapters):
+    with pytest.raises(NothingCheckedError, match="ever ends"):
+        check_log(adapters["Log"], *write([line("release", "a", begins=1)]))
+
+
 def test_ignored_wrapper_is_refused_but_a_file_without_events_is_not(report):
     assert report(A, [{"items": B}], adapter="Lenient")[0] == Exit.USAGE
     assert report(A, [{"peers": [{"id": 1}]}, {"level": "info"}], adapter="Lenient")[0] == 0
@@ -287,6 +336,12 @@ TRACEBACK = ["Traceback (most recent call last):\n", '  File "a.py", line 1\n', 
     [
         ([A[0], *TRACEBACK, A[1]], "Log", 0),
         ([A[0], *TRACEBACK, "b took the lock\n", A[1]], "Log", 20),
+        ([A[0], *TRACEBACK, "During handling of the above exception:\n", *TRACEBACK[:3], "a.Stop\n", A[1]], "Log", 0),
+        ([A[0], "panic: no\n", "goroutine 1 [running]:\n", "main.f(0x1)\n", "\t/a.go:3\n", A[1]], "Log", 0),
+        ([A[0], *TRACEBACK, "INFO: b took the lock\n", A[1]], "Log", 20),
+        ([A[0], *TRACEBACK, "  waiting... ", B[0], A[1]], "Log", 20),
+        ([A[0], "Error: no\n", "    at f (a.js:1)\n", "acquire(b)\n", A[1]], "Log", 20),
+        ([A[0], "Error: no\n", "    at f (a.js:1)\n", "acquire: b\n", A[1]], "Log", 20),
         ([A[0], "waiting... ", B[0], A[1]], "Log", 20),
         ([A[0], "waiting... ", B[0], A[1]], "Lenient", 20),
         ([A[0], "waiting... ", {"level": "debug"}, A[1]], "Lenient", 0),
@@ -307,6 +362,15 @@ def test_skipped_line_that_may_hold_an_event_is_inconclusive(report, lines, adap
 def test_two_ids_never_share_a_node(report):
     assert report([line("acquire", "main"), line("release", "w1")])[0] == Exit.SAFETY
     assert report([line("acquire", "w0"), line("release", "w0"), line("acquire", "w1")])[0] == 0
+
+
+def test_ids_that_differ_in_case_or_type(report):
+    assert report([line("acquire", "w1"), line("release", "W1")])[0] == Exit.USAGE
+    assert report([line("acquire", "ab"), line("release", "AB")])[0] == Exit.SAFETY
+    assert report([line("acquire", 1), line("release", True)])[0] == ParameterError.exit_code
+    assert report([line("acquire", 1.0, k=7), line("release", "1", k=7.0)], adapter="PerKey")[0] == 0
+    assert report([line("acquire", "a", k=None)], adapter="PerKey")[0] == ParameterError.exit_code
+    assert report([line("acquire", "a", begins=1), line("acquire", "a", ends="1")])[0] == 0
 
 
 def test_two_ids_never_share_a_node_in_running_code(adapters):
@@ -374,7 +438,11 @@ JAEGER = [
                 "operationName": span["name"],
                 "startTime": span["timestamp"],
                 "duration": span["duration"],
-                "tags": [{"key": "worker", "type": "string", "value": span["tags"]["worker"]}],
+                "tags": [
+                    {"key": key, "type": "string", "value": span["tags"][key]}
+                    for key in ("worker", "otel.status_code")
+                    if key in span["tags"]
+                ],
                 "processID": "p1",
             }
         ],
@@ -416,3 +484,32 @@ def test_exported_log_records_are_events_only_without_spans(report):
     assert report([logs])[1]["events"] == 2
     data = report([logs, OTLP])[1]
     assert (data["events"], data["other_signals"]) == (3, 2)
+    code, data = report([logs, logs])
+    assert (code, data["events"], data["duplicates"]) == (0, 2, 2)
+
+
+@pytest.mark.parametrize(
+    ("change", "field"),
+    [
+        ({"duration": 1}, "end time"),
+        ({"tags": {"worker": "c"}}, "attribute worker"),
+        ({"tags": {"otel.status_code": "ERROR"}}, "status"),
+    ],
+)
+def test_conflicting_copies_of_a_span_are_refused(adapters, change, field):
+    copy = ZIPKIN[0] | change | {"tags": ZIPKIN[0]["tags"] | change.get("tags", {})}
+    with pytest.raises(UsageError, match=f"exported twice.*{field}"):
+        check_log(adapters["Log"], *write([*ZIPKIN, copy]))
+
+
+def test_client_and_server_may_share_a_span_id(report):
+    data = report([ZIPKIN[0] | {"kind": "CLIENT"}, ZIPKIN[0] | {"kind": "SERVER"}])[1]
+    assert data["duplicates"] == 0
+
+
+@pytest.mark.parametrize("side", ["start", "end"])
+def test_zero_is_no_time_in_otlp(adapters, side):
+    export = json.loads(SAMPLES["otlp.json"])
+    export["resourceSpans"][0]["scopeSpans"][0]["spans"][0][f"{side}TimeUnixNano"] = "0"
+    with pytest.raises(UsageError, match=f"no {side} time"):
+        check_log(adapters["Log"], *write([export]))

@@ -91,7 +91,8 @@ def _otlp_logs(resources: Any) -> Iterator[Entry]:
 
 
 def _otlp_time(nanoseconds: Any) -> float | None:
-    return None if nanoseconds is None else int(nanoseconds) / NANOS
+    """Convert a time to seconds. In OTLP, 0 means that the time is unknown."""
+    return int(nanoseconds or 0) / NANOS or None
 
 
 def _otlp_attributes(owner: Json, key: str = "attributes") -> dict[str, Any]:

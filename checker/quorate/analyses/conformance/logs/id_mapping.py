@@ -28,7 +28,7 @@ class LogIdMapper:
         all_types = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
         self.per = None if per is None else _find_node_type(per, _node_types_in(all_types), model)
         self.ids = IdBindings()
-        self._cache = defaultdict[NodeType, dict[Any, str | None]](dict)
+        self._cache = defaultdict[NodeType, dict[str, str | None]](dict)
         self._slice_id: str | None = None
 
     @property
@@ -61,12 +61,20 @@ class LogIdMapper:
         return replaced
 
     def _node_for(self, kind: NodeType, log_id: Any) -> str | None:
+        if isinstance(log_id, float) and log_id.is_integer():
+            log_id = int(log_id)
+        text = str(log_id)
         if self.per is not None and (kind is self.per or kind == self.per):
-            return self._record_slice_id(kind, str(log_id))
+            return None if log_id is None else self._record_slice_id(kind, text)
         cache = self._cache[kind]
-        if log_id not in cache:
-            cache[log_id] = self.ids.bind(kind, log_id)
-        return cache[log_id]
+        if text not in cache:
+            node = self.ids.bind(kind, log_id)
+            if node is not None and node in cache.values():
+                other = next(other for other in cache if cache[other] == node)
+                message = f"the ids {other!r} and {text!r} both name the node {node}"
+                raise UsageError(message, hint="make observe return one spelling for each node")
+            cache[text] = node
+        return cache[text]
 
     def _record_slice_id(self, kind: NodeType, log_id: str) -> str:
         if self._slice_id not in (None, log_id):

@@ -51,9 +51,14 @@ class LogEvent(Event):
         self.begins = self.ends = self.thread = None
 
     def merge_with_end(self, end: LogEvent) -> LogEvent:
-        """Combine this begin event with its end event into one event for the whole step."""
+        """Combine this begin event with its end event into one event for the whole step. Raises UsageError if they
+        belong to different slices, since the step would stay open in one of them."""
+        if end.node_id not in (None, self.node_id):
+            start = "without an id" if self.node_id is None else f"for {self.node_id}"
+            message = f"line {end.line} ends a step for {end.node_id} that line {self.line} began {start}"
+            raise UsageError(message, hint="with per, name the id on the line that begins the step")
         arguments = {**self.arguments, **end.arguments}
-        return LogEvent(end.line, self.action, arguments, end.state, end.text, end.node_id or self.node_id)
+        return LogEvent(end.line, self.action, arguments, end.state, end.text, self.node_id)
 
 
 def parse_line(line: str) -> Any:
@@ -108,8 +113,8 @@ def is_mapping(value: Any) -> bool:
 
 
 def _normalize_id(value: Any) -> Hashable:
-    """Return a step id or thread id as a string, an int or None."""
-    return value if value is None or isinstance(value, str | int) else str(value)
+    """Return a step id or thread id as text, so that `1` and `"1"` are the same id, or None."""
+    return None if value is None else str(value)
 
 
 def _nfkc(values: Mapping[Any, Any]) -> Mapping[str, Any]:

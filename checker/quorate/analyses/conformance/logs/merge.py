@@ -19,7 +19,7 @@ from quorate.analyses.conformance.configurations import Position
 from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
 from quorate.analyses.conformance.logs.line import LogEvent
 from quorate.analyses.conformance.logs.reader import LogReader
-from quorate.analyses.conformance.logs.timestamps import ROUNDING_SECONDS
+from quorate.analyses.conformance.logs.timestamps import ABSOLUTE, ROUNDING_SECONDS
 from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.data.errors import UsageError
 
@@ -119,7 +119,9 @@ def _timed_events(reader: LogReader, file: int, interrupted: Callable[[], bool])
 
 
 def _require_comparable_clocks(readers: Sequence[LogReader]) -> None:
-    kinds = {reader.clock.kind: reader.name for reader in readers if reader.event_count}
+    # Spans do not pass through the clock, and their times are absolute.
+    used = [reader for reader in readers if reader.event_count]
+    kinds = {kind: reader.name for reader in used for kind in sorted(reader.clock.kinds) or [ABSOLUTE]}
     if len(kinds) > 1:
         details = ", ".join(f"{name} has {kind}" for kind, name in kinds.items())
         hint = 'return "time" from observe, in the same form for every file'

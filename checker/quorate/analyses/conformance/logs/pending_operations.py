@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable, Iterator
 
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.logs.line import LogEvent
@@ -20,6 +20,10 @@ class PendingCalls:
     def __init__(self, *, from_start: bool) -> None:
         self.from_start = from_start
         self._pending: dict[Hashable, LogEvent] = {}
+
+    def node_of(self, event: Event) -> Hashable:
+        """Return the id of an event's slice, which for the end of an operation is named by its beginning."""
+        return self._pending.get(event.ends, event).node_id if isinstance(event, LogEvent) else None
 
     def dispatch(self, monitor: SlicingMonitor, event: Event) -> Event:
         """Pass an event to the monitor and return it, merged with its begin event if it ends an operation. Raises
@@ -44,3 +48,13 @@ class PendingCalls:
         merged = opening.merge_with_end(event)
         monitor.observe(merged, event.ends)
         return merged
+
+    def completed_steps(self, events: Iterable[Event]) -> Iterator[Event]:
+        """Yield the rest of a log without checking it, with each operation as one event at its end."""
+        for event in events:
+            if not isinstance(event, LogEvent) or event.begins is event.ends:
+                yield event
+            elif event.begins is not None:
+                self._pending[event.begins] = event
+            elif (opening := self._pending.pop(event.ends, None)) is not None:
+                yield opening.merge_with_end(event)

@@ -30,7 +30,7 @@ class LogReader:
     """A lazy iterator over the events that an adapter extracts from one file.
 
     Text between JSON objects and a truncated last line are recorded in `skipped`. `ignored` counts the lines that the
-    adapter translated to None, `duplicates` the spans that were exported before, and `other_signals` the metrics and
+    adapter translated to None, `duplicates` the entries exported before, and `other_signals` the metrics and
     log records in a file of spans. A span counts as one line. Any other unreadable line raises UsageError with its
     number, and time that runs backwards by more than `clock_skew` raises TimeOrderError.
     """
@@ -186,16 +186,25 @@ class LogReader:
         except ValueError as error:
             hint = "pass the export unchanged, as the tracing system wrote it"
             raise UsageError(f"{self.name}, {self._records.unit} {number}: {error}", hint=hint) from error
+        if self._seen_spans.is_duplicate_batch([entry for signal, entry in entries or () if signal == "log"]):
+            self.duplicates += len(entries or ())
+            return True
         for signal, entry in entries or ():
             if signal == "log":
                 self._log_records.append(entry)
             elif signal == "other":
                 self.other_signals += 1
-            elif self._seen_spans.is_duplicate(entry):
+            elif self._is_duplicate(entry):
                 self.duplicates += 1
             else:
                 self._add_span(entry)
         return entries is not None
+
+    def _is_duplicate(self, span: Mapping[str, Any]) -> bool:
+        try:
+            return self._seen_spans.is_duplicate(span)
+        except UsageError as error:
+            raise UsageError(f"{self.name}: {error.message}", hint=error.hint) from None
 
     def _add_span(self, span: dict[str, Any]) -> None:
         self.line_count += 1

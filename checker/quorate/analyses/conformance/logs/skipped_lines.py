@@ -6,13 +6,15 @@ import re
 from dataclasses import dataclass
 
 MAX_SKIPPED_SHOWN = 10
+PYTHON_TRACE_START = "Traceback (most recent call last)"
+PYTHON_TRACE_END = re.compile(r"[\w.<>]+(?:: |$)")
 STACK_TRACE_START = re.compile(
-    r"Traceback \(most recent call last\)|panic: |fatal error: |goroutine \d+ \[|Exception in thread |Caused by: "
+    r"During handling of the above |The above exception was "
+    r"|panic: |fatal error: |goroutine \d+ \[|Exception in thread |Caused by: "
     r"|thread '.*' .*panicked at |[\w.$]*(?:Error|Exception)(?::|$)|\s+at \S"
 )
 STACK_TRACE_PART = re.compile(
-    r"\s|\S+\(.*\)$|created by |exit status \d|\[signal |During handling of |The above exception |stack backtrace:"
-    r"|note: run with |Node\.js v|[\w.$]+(?:: |$)"
+    r"\s|(?:\S+\.\S+|panic)\(.*\)$|created by |exit status \d|\[signal |stack backtrace:|note: run with |Node\.js v"
 )
 RECORD_FRAGMENT = re.compile(r"""\{\s*["']|["']\s*:\s*["'\d\[{]|"\s*\}|\w=\S+ +\w+=\S""")
 """Matches a part of a JSON object, of a printed dict or of a logfmt record."""
@@ -40,16 +42,23 @@ class SkippedLines:
         self.first_doubtful: SkippedLine | None = None
         self.first_record: SkippedLine | None = None
         self._trace_end: int | None = None
+        self._is_python_trace = False
 
     def add_text(self, line: SkippedLine, position: int) -> None:
         """Record a line of text, which is the record at `position` in its file."""
         text = line.text
-        continues_trace = self._trace_end == position - 1 and STACK_TRACE_PART.match(text) is not None
-        # The indented lines of a stack trace quote source code, which can look like a record.
-        if RECORD_FRAGMENT.search(text) and not (continues_trace and text[0].isspace()):
+        is_in_trace = self._trace_end == position - 1
+        is_in_python_trace = is_in_trace and self._is_python_trace
+        # The indented lines of a Python traceback quote source code, which can look like a record.
+        self._is_python_trace = text.startswith(PYTHON_TRACE_START) or (is_in_python_trace and text[0].isspace())
+        if not self._is_python_trace and RECORD_FRAGMENT.search(text):
             self.add_record(line)
             return
-        if continues_trace or STACK_TRACE_START.match(text):
+        if self._is_python_trace:
+            self._trace_end = position
+        elif is_in_python_trace and PYTHON_TRACE_END.match(text):
+            self._trace_end = None
+        elif (is_in_trace and STACK_TRACE_PART.match(text)) or STACK_TRACE_START.match(text):
             self._trace_end = position
         else:
             self.first_doubtful = self.first_doubtful or line

@@ -19,7 +19,11 @@ TIMESTAMP_KEY_SET = frozenset(TIMESTAMP_KEYS)
 MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 SECONDS = re.compile(r"[0-5]\d(?:[.,]\d+)?")
 CLOCK_TIME = re.compile(r":\d\d:\d\d")
-ZONE = r"(?:Z| ?[+-]\d\d:?\d\d\b| UTC\b|(?<=\d)[+-]\d\d\b)"
+ZONE = r"(?:Z| ?[+-]\d\d:?\d\d\b| (?:UTC|GMT)\b(?![+-]\d)|(?<=\d)[+-]\d\d\b)"
+ZONE_NAME = re.compile(
+    r" ((?:UTC|GMT)[+-]\d[\d:]*|[CEW]ES?T|(?:[ACEMP]|A[CEKW]|NZ)[SD]T|[BHIJK]ST|MSK|SGT|HKT|BRT|SAST)\b"
+)
+"""Zones that are not converted, because abbreviations are ambiguous and POSIX inverts the sign in `GMT+1`."""
 MONTH = f"(?P<month>{'|'.join(MONTHS)})"
 LEADING_TEXT = r"(?:\W{0,3}|(?:\S+ +){1,2}?\W?|\S+?[:|\[]|.*?\b(?:time|timestamp|ts)=\"?)"
 """The text that may precede a timestamp: up to two words, such as a level and a host, or a logfmt key."""
@@ -69,15 +73,15 @@ class _Minute(NamedTuple):
 class LogClock:
     """The timestamps of one file, in seconds.
 
-    Times from different files are comparable only if they have the same `kind`. `latest` is the highest time so far,
+    Times from different files are comparable only if all their `kinds` are equal. `latest` is the highest time so far,
     and `first_inversion` the first line whose time is below it by no more than the tolerance.
     """
 
     def __init__(self, skew: float = DEFAULT_CLOCK_SKEW) -> None:
-        self.skew, self.kind = skew, ABSOLUTE
+        self.skew, self.kinds = skew, set[str]()
         self.latest, self.latest_line = -math.inf, 0
         self.first_inversion: int | None = None
-        self._units_per_second: float | None = None
+        self._is_relative: bool | None = None
         self._minute: _Minute | None = None
 
     def find_time(self, record: Any) -> float | None:
@@ -119,15 +123,18 @@ class LogClock:
         self.first_inversion = self.first_inversion or line
 
     def _from_number(self, value: float) -> float:
-        # The first number fixes the unit, because a relative time can grow through all magnitudes.
-        if self._units_per_second is None:
-            scale = next((scale for minimum, scale in UNIX_TIME_SCALES if value >= minimum), None)
-            self._units_per_second, self.kind = (1.0, RELATIVE) if scale is None else (scale, ABSOLUTE)
-        return value / self._units_per_second
+        # The first number decides, because a relative time can grow through all magnitudes.
+        if self._is_relative is None:
+            self._is_relative = value < UNIX_TIME_SCALES[-1][0]
+            self.kinds.add(RELATIVE if self._is_relative else ABSOLUTE)
+        if not self._is_relative:
+            for minimum, scale in UNIX_TIME_SCALES:
+                if value >= minimum:
+                    return value / scale
+        return float(value)
 
     def _from_datetime(self, moment: datetime) -> float:
-        if moment.tzinfo is None:
-            self.kind = LOCAL
+        self.kinds.add(LOCAL if moment.tzinfo is None else ABSOLUTE)
         return moment.timestamp()
 
     def _parse_text(self, text: str) -> float | None:
@@ -154,13 +161,18 @@ class LogClock:
         date = f"{parts.get('year', LEAP_YEAR)}-{month:02}-{int(parts.get('day', 1)):02}"
         zone = parts["zone"] or ""
         try:
-            moment = datetime.fromisoformat(f"{date}T{parts['minute']}00{zone.strip().replace('UTC', 'Z')}")
-            time = int(self._from_datetime(moment))
+            offset = "Z" if zone in (" UTC", " GMT") else zone.strip()
+            time = int(datetime.fromisoformat(f"{date}T{parts['minute']}00{offset}").timestamp())
         except (ValueError, OverflowError, OSError):
             # For example Go's zero time.
             return None
+        if not zone and (named := ZONE_NAME.match(match.string, match.end())):
+            zone = named[0]
+            self.kinds.add(f"times in {named[1]}")
+        elif "year" in parts:
+            self.kinds.add(ABSOLUTE if zone else LOCAL)
         if "year" not in parts:
-            self.kind = YEARLESS if "day" in parts else DATELESS
+            self.kinds.add(YEARLESS if "day" in parts else DATELESS)
         start, end = min(match.start(name) for name in parts if name != "zone"), match.end("minute")
         self._minute = _Minute(match.string[start:end], zone, time, end + MAX_SHIFT_CHARS)
         return time + float(parts["seconds"].replace(",", "."))

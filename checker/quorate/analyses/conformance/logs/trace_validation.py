@@ -79,14 +79,16 @@ def validate_log(
             # Compile now, because the engine cannot be switched while a call is pending.
             has_calls = True
             monitor.compile()
-        if explain:
-            recent.append((monitor.packed_states(event_node_id(event)), event))
+        states = monitor.packed_states(pending.node_of(event)) if explain else None
         step = pending.dispatch(monitor, event)
+        if states is not None:
+            recent.append((states, step))
         if monitor.failure is not None:
             dfa.interpreter.validate_values(step)
             node_id = monitor.failing_node() if event_node_id(step) is None else event_node_id(step)
             failure = replace(monitor.failure, node_id=node_id)
-            explanation = _explain_failure(dfa, failure, recent, events, interrupted) if explain else None
+            rest = pending.completed_steps(events)
+            explanation = _explain_failure(dfa, failure, recent, rest, interrupted) if explain else None
             return replace(failure, explanation=explanation)
         state_count = monitor.config_count
         on_event(event, state_count)
@@ -99,6 +101,9 @@ def validate_log(
     if not is_informative:
         hint = "make the adapter's observe return an action or a state for the relevant lines"
         raise NothingCheckedError("the log has no action or state to check", hint=hint)
+    if not monitor.event_count:
+        hint = 'make the adapter\'s observe return "ends" for the line that ends a step'
+        raise NothingCheckedError("no step in the log ever ends", hint=hint)
     unused, has_backtracked = tuple(dfa.unused_actions), monitor.monitor.has_backtracked
     return ConformingLog(monitor.event_count, monitor.config_count, peak, unused, monitor.node_count, has_backtracked)
 
