@@ -1,7 +1,7 @@
 """Compares the speed of schedule exploration with an earlier commit: `python benchmarks/schedules.py COMMIT`.
 
 The programs use no threads. Each runs in a separate process, alternating between the old and new code. The result is
-the ratio of CPU times; above 1, the new code is faster.
+the ratio of the shortest CPU times, which other load disturbs least; above 1, the new code is faster.
 """
 
 from __future__ import annotations
@@ -13,12 +13,11 @@ import tarfile
 import tempfile
 from io import BytesIO
 from pathlib import Path
-from statistics import median
 
 from rich.console import Console
 from rich.table import Table
 
-ROUNDS = 7
+ROUNDS = 4
 BEGINNING = """
 import asyncio, time
 import pytest  # as in a test, there are many modules
@@ -41,11 +40,12 @@ async def test():
 
 """
 END = """
-test()
-began = time.process_time()
-for _ in range(3):
+times = []
+for _ in range(4):
+    began = time.process_time()
     test()
-print(time.process_time() - began)
+    times.append(time.process_time() - began)
+print(min(times))
 """
 PROGRAMS = {
     "a queue and its workers": """
@@ -84,7 +84,7 @@ async def program():
 
 
 def seconds(checker: Path, program: str) -> float:
-    """Return the CPU time of 900 runs with the checker in the given folder."""
+    """Return the shortest CPU time of a test of 300 runs with the checker in the given folder."""
     environment = {**os.environ, "PYTHONPATH": str(checker)}
     command = [sys.executable, "-c", BEGINNING + program + END]
     return float(subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout)
@@ -104,7 +104,8 @@ def main() -> None:
         for name, program in PROGRAMS.items():
             checkers = Path(folder) / "checker", repository / "checker"
             pairs = [[seconds(checker, program) for checker in checkers] for _ in range(ROUNDS)]
-            table.add_row(name, f"{median(before / after for before, after in pairs):.2f}")
+            before, after = map(min, zip(*pairs, strict=True))
+            table.add_row(name, f"{before / after:.2f}")
     Console().print(table)
 
 
