@@ -43,7 +43,8 @@ from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, R
 from quorate.analyses.conformance.simulation.run import run
 from quorate.analyses.conformance.simulation.run_statistics import RunStatistics
 from quorate.analyses.conformance.simulation.switch_points import is_in_packages
-from quorate.analyses.conformance.simulation.threads.scheduler import NO_PREEMPTION, TIME_LIMIT, NeverEnds
+from quorate.analyses.conformance.simulation.threads.preemption import UntracedBlock
+from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds
 from quorate.data.errors import NothingCheckedError, QuorateError, UsageError, join_names
 from quorate.host import shell
 from quorate.language.model import as_model_instance
@@ -209,7 +210,7 @@ class ScheduleSearch:
         if self.adapter is None or monitor is None:
             yield lambda: None
             return
-        with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
+        with attach_monitor(self.adapter(), monitor, UntracedBlock()) as listener:
             listener.on_action = None if self.statistics is None else self.statistics.record_step
             yield listener.raise_if_failed
 

@@ -11,12 +11,13 @@ import sys
 import weakref
 from _thread import get_ident
 from types import CodeType, FrameType
+from typing import Any
 
 from quorate.analyses.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.analyses.conformance.simulation.switch_points import CodePoints, SwitchPoint
 from quorate.analyses.conformance.simulation.threads.busy_loops import LoopTimer
-from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
-from quorate.analyses.conformance.simulation.threads.tracing import Tracer, is_displaced, stack
+from quorate.analyses.conformance.simulation.threads.scheduler import NoPreemption, SimThread, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.tracing import Tracer, is_displaced, stack, suspend_tracing
 
 ATOMIC_FUNCTIONS = ("__del__", "_find_and_load")
 """Finalizers and imports. They depend on earlier runs, so nothing that they call counts as a switch point."""
@@ -25,6 +26,22 @@ WEAKREF_FINALIZER = weakref.finalize.__call__.__code__
 
 def is_atomic(code: CodeType) -> bool:
     return code.co_name in ATOMIC_FUNCTIONS or code is WEAKREF_FINALIZER
+
+
+class UntracedBlock(NoPreemption):
+    """An atomic block that also avoids the cost of tracing, for long computations such as the check of a step."""
+
+    def __init__(self) -> None:
+        self._suspended: list[Any] = []
+
+    def __enter__(self) -> None:
+        super().__enter__()
+        self._suspended.append(suspend_tracing())
+
+    def __exit__(self, *_: object) -> None:
+        if (function := self._suspended.pop()) is not None:
+            sys.settrace(function)
+        super().__exit__()
 
 
 class _ThreadProgress:

@@ -158,6 +158,16 @@ class _ThreadTrace:
         return on_event
 
 
+def suspend_tracing() -> Any:
+    """Remove the calling thread's opcode tracer unless it serves another tool. Return the tracer, or None."""
+    function = sys.gettrace()
+    trace = getattr(function, "__self__", None)
+    if not isinstance(trace, _ThreadTrace) or trace._outer is not None:
+        return None
+    sys.settrace(None)
+    return function
+
+
 def is_displaced() -> bool:
     """Return whether another tool has replaced the calling thread's opcode tracer, as `breakpoint()` does."""
     return Tracer is OpcodeTracer and not isinstance(getattr(sys.gettrace(), "__self__", None), _ThreadTrace)
