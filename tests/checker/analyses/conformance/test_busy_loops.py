@@ -3,6 +3,7 @@
 import asyncio
 import io
 import signal
+import sys
 import time
 from contextlib import suppress
 from threading import Event, Thread, Timer, get_ident
@@ -12,6 +13,7 @@ import pytest
 from quorate import NeverEnds, schedules
 from quorate.analyses.conformance.simulation import watchdog
 from quorate.analyses.conformance.simulation.threads import busy_loops
+from quorate.analyses.conformance.simulation.threads.preemption import UntracedBlock
 
 pytestmark = pytest.mark.slow
 needs_signals = pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs POSIX signals")
@@ -156,6 +158,19 @@ def test_computation_without_threads_takes_no_virtual_time(monkeypatch):
         start = time.monotonic()
         compute()
         assert time.monotonic() == start
+
+    schedules(runs=1)(test)()
+
+
+def test_untraced_block_suspends_and_restores_the_tracer():
+    outer = sys.gettrace()
+
+    def test():
+        Thread().start()
+        tracer = sys.gettrace()
+        with UntracedBlock():
+            assert sys.gettrace() is None or outer is not None
+        assert sys.gettrace() is tracer
 
     schedules(runs=1)(test)()
 

@@ -12,6 +12,7 @@ from contextlib import ExitStack, contextmanager
 from types import FrameType
 from typing import Any
 
+from quorate.analyses.conformance.simulation.deadlock_report import BusyLoop
 from quorate.analyses.conformance.simulation.threads.lifecycle import start_tracing
 from quorate.analyses.conformance.simulation.threads.preemption import is_atomic
 from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
@@ -70,13 +71,13 @@ class Watchdog:
 
     def _check_progress(self, _: int, frame: FrameType | None) -> None:
         scheduler = current_scheduler()
-        if scheduler is None or scheduler.atomic_depth:
+        if scheduler is None or scheduler.atomic_depth or scheduler.is_ending:
             return
         before, self._progress = self._progress, (scheduler, scheduler.clock.now, scheduler.switches)
         if before != self._progress or any(is_atomic(caller.f_code) for caller in stack(frame)):
             return
         # The loop may have caught the exception that was meant to end it.
         self.raise_if_timed_out()
-        if scheduler.hang_error is not None:
+        if scheduler.hang_error is not None and isinstance(scheduler.main.waits_for, BusyLoop):
             raise SystemExit
         start_tracing(scheduler)

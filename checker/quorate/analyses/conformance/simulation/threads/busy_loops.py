@@ -50,6 +50,7 @@ class LoopTimer:
     def _reset(self) -> None:
         self._iterations = self._computing = self._lone_spins = 0
         self._cpu_start: float | None = None
+        self._is_endless = False
         self._waited = 0.0
         self._variables: dict[str, list[PinnedValue]] = {}
         self._counts: dict[str, int] = {}
@@ -67,7 +68,8 @@ class LoopTimer:
         self._iterations += 1
         self._computing += 1
         is_slice_over = not self._iterations % TIME_SLICE
-        if is_slice_over:
+        # A loop that swallows the error must not let time pass, or the watchdog would see progress.
+        if is_slice_over or self._is_endless:
             self._fail_if_endless(point)
         if point.loop == "while" and self._is_spinning(frame, point):
             self.has_spun, self._computing = True, 0
@@ -97,7 +99,8 @@ class LoopTimer:
         limit = MAX_STUCK_SECONDS if is_stuck else MAX_COMPUTING_SECONDS
         # The runs that confirm the failure need not take as long as the one that found it.
         is_repetition = point.location in known and (is_stuck or self._iterations >= 10 * SAMPLE)
-        if now - self._cpu_start >= limit or is_repetition:
+        if now - self._cpu_start >= limit or is_repetition or self._is_endless:
+            self._is_endless = True
             known.add(point.location)
             self._scheduler.fail_as_endless(self._iterations, BusyLoop(point.label))
 
