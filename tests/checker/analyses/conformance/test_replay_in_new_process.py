@@ -84,6 +84,7 @@ import scenarios
 from quorate.analyses.conformance.simulation.threads import busy_loops
 
 busy_loops.MAX_LONE_SPINS = 20
+busy_loops.MAX_STUCK_SECONDS = 0.05
 reports = {}
 for name, schedule in json.loads(sys.argv[1]).items():
     if schedule:

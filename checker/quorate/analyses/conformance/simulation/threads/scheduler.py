@@ -167,7 +167,7 @@ class ThreadScheduler:
     def fail_as_endless(self, iterations: int, loop: BusyLoop) -> None:
         """End the run because the calling thread does not leave `loop`."""
         self.threads[get_ident()].waits_for, self.endless_iterations = loop, iterations
-        reason = f"still running after {iterations:,} iterations"
+        reason = "still running without blocking"
         self._record_hang(reason)
         if get_ident() == self.main.ident:
             raise self.hang_error or NeverEnds(reason)
