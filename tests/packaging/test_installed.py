@@ -6,7 +6,6 @@ import os
 import subprocess
 import sys
 import sysconfig
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -106,11 +105,6 @@ def test_package_is_imported_from_its_install_location(repository, root, package
     from_wheel = "QUORATE_WHEEL" in os.environ
     home = Path(sysconfig.get_path("purelib")).resolve() if from_wheel else repository / root
     assert path == home / package / "__init__.py"
-
-
-def test_installed_version_matches_pyproject(repository):
-    declared = tomllib.loads((repository / "pyproject.toml").read_text())["project"]["version"]
-    assert importlib.metadata.version("quorate-checker") == declared
 
 
 def test_the_shipped_models_are_all_registered():

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate_reports.cli.version import __version__
+
 ROOTS = {
     "checker": "quorate",
     "invariants": "quorate_invariants",
@@ -69,10 +71,10 @@ def test_entry_points_match_pyproject(wheel, project):
     }
 
 
-def test_metadata_has_name_version_python_and_license(wheel, project):
+def test_metadata_has_name_version_python_and_license(wheel):
     metadata = HeaderParser().parsestr(metadata_file(wheel, "METADATA"))
     assert metadata["Name"] == "quorate-checker"
-    assert metadata["Version"] == project["version"]
+    assert metadata["Version"] == __version__
     assert metadata["Requires-Python"] == ">=3.11"
     assert metadata["License-Expression"] == "MIT"
     assert metadata["Description-Content-Type"] == "text/markdown"

@@ -6,7 +6,6 @@ import asyncio
 import functools
 import itertools
 from collections.abc import Awaitable, Callable
-from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, get_args
 
@@ -19,6 +18,7 @@ from quorate_reports import cli
 from quorate_reports.agents.limited_process import ToolLimits, run_limited
 from quorate_reports.agents.project_root import ProjectRoot
 from quorate_reports.agents.tool_results import ToolAnswer, make_tool_answer
+from quorate_reports.cli.version import __version__
 
 INSTRUCTIONS = """\
 Quorate is a model checker. It explores every interleaving of a design, written as a small Python class, and returns a
@@ -62,9 +62,7 @@ async def _report_progress(tool: str, context: Context[Any, Any] | None) -> None
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:
     """Create the MCP server whose tools operate on the project folder `root`."""
-    mcp_server = QuorateMcpServer(
-        "quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR"
-    )
+    mcp_server = QuorateMcpServer("quorate", instructions=INSTRUCTIONS, version=__version__, log_level="ERROR")
     for tool, hints in McpTools(ProjectRoot(root.resolve()), limits).tools():
         mcp_server.add_tool(_report_errors(tool), annotations=hints, structured_output=True)
     return mcp_server

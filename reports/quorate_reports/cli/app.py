@@ -17,6 +17,7 @@ from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_deprecated
 from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.cli.options import parse_options
+from quorate_reports.cli.version import __version__
 from quorate_reports.text.console import WARN, TextPage
 
 HELP_FLAGS = ("-h", "--help")
@@ -62,9 +63,7 @@ def _dispatch(
     before_user_code: Callable[[], None],
 ) -> int:
     if argv and argv[0] == "--version":
-        from importlib.metadata import version
-
-        page.line(f"quorate {version('quorate-checker')}")
+        page.line(f"quorate {__version__}")
         return 0
     if not argv or argv[0] in HELP_FLAGS:
         from quorate_reports.cli.help import write_overview

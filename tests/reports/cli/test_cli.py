@@ -453,10 +453,10 @@ def test_options_are_forwarded_to_check(quorate, models, monkeypatch, holding):
     }  # fmt: skip
 
 
-def test_version_matches_package_metadata(quorate):
-    from importlib.metadata import version
-
-    assert quorate("--version").out.split()[-1] == version("quorate-checker")
+def test_version_is_the_newest_release_in_the_changelog(quorate, repository):
+    lines = (repository / "CHANGELOG.md").read_text(encoding="utf-8").splitlines()
+    newest = next(line.split()[1] for line in lines if line.startswith("## "))
+    assert quorate("--version").out.split() == ["quorate", newest]
 
 
 # -- internal errors
