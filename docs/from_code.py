@@ -65,7 +65,7 @@ SECTIONS = {
     ],
 }
 """The functions and classes of the Python reference, by heading."""
-INTERNAL_METHODS = {"Machine.crash_and_restart", "Machine.restarts", "Machine.when_it_crashes"}
+INTERNAL_METHODS = {"Machine.restarts", "Machine.when_it_crashes"}
 """Methods with public names that only the simulator calls."""
 
 
