@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
-from quorate.host import shell
+from quorate.host.extras import missing_extra_error
 from quorate_reports.cli.options import LIMITS, argument, max_time_option, option
 from quorate_reports.cli.quantities import parse_bytes, parse_seconds
 from quorate_reports.text.console import TextPage
@@ -46,8 +46,7 @@ def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Call
     except ModuleNotFoundError as error:
         if (error.name or "").partition(".")[0] != "mcp":
             raise
-        hint = f"pip install {shell.quote('mcp>=2')}, or install Quorate with its extra: quorate-checker[mcp]"
-        raise UsageError("quorate mcp needs the package mcp, which is not installed", hint=hint) from None
+        raise missing_extra_error("mcp", "quorate mcp") from None
     kill_commands_on_termination()
     # The CLI redirects `sys.stdout` to standard error during a command, but the protocol needs the real stream.
     with contextlib.redirect_stdout(sys.__stdout__):

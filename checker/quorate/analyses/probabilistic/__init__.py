@@ -7,14 +7,10 @@ SciPy is an optional dependency, so it is imported inside the functions that nee
 
 from importlib.util import find_spec
 
-from quorate.data.errors import UsageError
-from quorate.host import shell
+from quorate.host.extras import missing_extra_error
 
 
 def require_scipy() -> None:
     """Raise UsageError if SciPy is not installed."""
     if find_spec("scipy") is None:
-        raise UsageError(
-            "computing probabilities requires SciPy, which is not installed",
-            hint=shell.join_command(["pip", "install", "quorate-checker[chance]"]),
-        )
+        raise missing_extra_error("chance", "computing probabilities")

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
-from quorate.host import shell
+from quorate.host.extras import missing_extra_error
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
@@ -30,9 +30,7 @@ def cluster_executor(address: str | None) -> Iterator[Executor | None]:
     try:
         import distributed
     except ImportError:
-        raise UsageError(
-            "--cluster needs Dask", hint=shell.join_command(["pip", "install", "quorate-checker[cluster]"])
-        ) from None
+        raise missing_extra_error("cluster", "--cluster") from None
     import logging
 
     dask: Any = distributed  # Dask is only partly typed.
