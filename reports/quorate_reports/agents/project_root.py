@@ -34,7 +34,7 @@ class ProjectRoot:
             return spec
         if not path.endswith(".py"):
             hint = did_you_mean(path, installed_model_names()) or "pass a file in the project folder, such as jobs.py"
-            raise UsageError(f"{spec!r} is neither a Python file nor a bundled model", hint=hint)
+            raise UsageError(f"{spec!r} is neither a Python file nor a shipped protocol", hint=hint)
         return f"{self.resolve_file(path)}:{name}" if name else self.resolve_file(path)
 
     def resolve_versioned_model(self, spec: str) -> str:

@@ -89,7 +89,8 @@ def write_model_list(page: TextPage, models: Sequence[ShippedModel]) -> None:
             if item.idea == idea:
                 page.line(f"{item.name:<{width}}  ", *_summary_parts(item), indent=2, hang=width + 2)
         page.blank()
-    page.line("`quorate examples NAME` describes a protocol and its bugs; `quorate check NAME` checks it.")
+    page.line("`quorate examples NAME` describes a protocol and its broken variants.")
+    page.line("`quorate check NAME` checks it.")
 
 
 def _summary_parts(item: ShippedModel) -> Iterator[Segment]:
@@ -98,9 +99,9 @@ def _summary_parts(item: ShippedModel) -> Iterator[Segment]:
         yield f"does not load: {item.error}", WARN
         return
     yield printable(docstring_summary(item.model))
-    bugs = len(find_variants(item.model))
-    if bugs:
-        yield f" ({pluralize(bugs, 'bug')})", DIM
+    variants = len(find_variants(item.model))
+    if variants:
+        yield f" ({pluralize(variants, 'broken variant')})", DIM
 
 
 def model_to_data(spec: str, model: type[Model]) -> dict[str, Any]:

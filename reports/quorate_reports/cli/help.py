@@ -46,7 +46,8 @@ def write_command_help(page: TextPage, name: str, command: Subcommand) -> None:
     for field in fields(options_class):
         if field not in arguments:
             groups.setdefault(field.metadata["group"], []).append(field)
-    page.line((" ".join(["quorate", name, *map(_usage_placeholder, arguments), "[options]"]), BOLD))
+    usage = ["quorate", name, *map(_usage_placeholder, arguments), *(["[options]"] if len(groups) > 1 else [])]
+    page.line((" ".join(usage), BOLD))
     page.blank()
     write_prose(page, inspect.cleandoc(options_class.__doc__ or ""))
     for title in sorted(groups, key=lambda title: TRAILING_GROUPS.index(title) if title in TRAILING_GROUPS else -1):

@@ -99,7 +99,7 @@ def max_time_option(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
 
 def folder_option() -> Any:
     """Declare the `--out` option. If its field is named `folder`, writability is checked before the command runs."""
-    help = "The folder for saved counterexamples.  [default: quorate-out/MODEL]"
+    help = "The folder for saved results.  [default: under quorate-out]"
     return option("--out", help, metavar="DIR", type=Path, group=OUTPUT, rerun=False)
 
 
@@ -155,9 +155,16 @@ def parse_options(options_class: type[Options], command: str, args: Sequence[str
         if value is None and strict and fields[name].default is dataclasses.MISSING:
             raise UsageError(f"{metadata['metavar']} is missing", hint=see_help)
         if metadata["choices"] and value is not None and value not in metadata["choices"]:
-            hint = did_you_mean(str(value), metadata["choices"]) or f"use one of {', '.join(metadata['choices'])}"
-            raise UsageError(f"{metadata.get('flags', [metadata['metavar']])[0]} cannot be {value}", hint=hint)
+            raise _invalid_choice(command, metadata, str(value))
     return options_class(**values)
+
+
+def _invalid_choice(command: str, metadata: Mapping[str, Any], value: str) -> UsageError:
+    name, choices = metadata.get("flags", [metadata["metavar"]])[0], metadata["choices"]
+    if tuple(choices) == (name,):
+        return UsageError(f"{command} has no subcommand {value}", hint=f"run `quorate {command} {name}`")
+    hint = did_you_mean(value, choices) or f"use one of {', '.join(choices)}"
+    return UsageError(f"{name} cannot be {value}", hint=hint)
 
 
 def _parameter_hint(namespace: argparse.Namespace, unknown: Sequence[str]) -> str | None:

@@ -1,6 +1,7 @@
 """`quorate agent install` and the skill file that it copies into a project."""
 
 import re
+import shlex
 
 import pytest
 
@@ -32,6 +33,18 @@ def test_skill_mentions_only_existing_commands():
     named = set(re.findall(r"(?:`|\$ )quorate ([a-z-]+)", SKILL_FILE.read_text()))
     assert len(named) > 8
     assert named <= COMMANDS.keys()
+
+
+@pytest.mark.slow
+def test_skill_command_explains_a_step(quorate):
+    (command,) = re.findall(r"`quorate (show [^`]*)`", SKILL_FILE.read_text())
+    quorate("new", "jobs.py")
+    quorate("check", "jobs.py", "--no-z3")
+    assert "is not enabled" in quorate(*shlex.split(command)).out
+
+
+def test_unknown_subcommand_suggests_install(quorate):
+    assert "run `quorate agent install`" in quorate("agent", "remove").err
 
 
 @pytest.mark.parametrize("words", [["agent"], ["agent", "remove"], ["agent", "install", "missing"]])

@@ -124,7 +124,7 @@ def run_mutation_tests(
         baseline = _MutationBaseline(build, result, min_seconds)
         if exit_code(result.verdict) != 0:
             hint = "mutation testing needs a model whose properties hold; fix the model first"
-            raise UsageError(f"the verdict for the unmutated {setup.spec} is {result.verdict.name}", hint=hint)
+            raise UsageError(f"{setup.spec} does not pass unmutated (verdict: {result.verdict.name})", hint=hint)
         mutants = generate_mutants(find_model(setup.spec))
         sample = mutants if max_mutants is None else mutants[:: max(1, -(-len(mutants) // max_mutants))]
         if not sample:

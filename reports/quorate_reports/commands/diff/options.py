@@ -34,8 +34,8 @@ TLA_GROUP = "TLA+"
 class DiffOptions:
     """Compare two versions of a model and show a shortest behavior that each has and the other lacks.
 
-    Exit code: 0 same behavior, 10 they differ; 11, 12, 13 a property no longer holds, 2 they cannot be compared,
-    150 a model does not load, 151 bad parameter, 255 internal error.
+    Exit code: 0 same behavior, 10 they differ, 11 to 13 a property no longer holds, 2 they cannot be compared or a
+    limit was reached, 150 load error, 151 bad parameter, 255 internal.
     """
 
     old: str = argument("OLD", "A model, a git REVISION:FILE.py[:CLASS], or a TLA+ specification (SPEC.tla).")
@@ -47,7 +47,7 @@ class DiffOptions:
         "--config", "TLC configuration file (default: SPEC.cfg).", metavar="FILE", type=Path, group=TLA_GROUP
     )
     tlc: Path | None = option("--tlc", "Path to tla2tools.jar.", metavar="FILE", type=Path, group=TLA_GROUP)
-    max_states: str | None = option("--max-states", "Give up at N distinct states.", metavar="N", group=LIMITS)
+    max_states: str | None = option("--max-states", "Stop at N distinct states.", metavar="N", group=LIMITS)
     max_time: str | None = max_time_option()
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()

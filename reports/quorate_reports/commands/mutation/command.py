@@ -52,7 +52,7 @@ class MutateOptions:
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     workers: str | None = option(
-        "--workers", "Mutants to check in parallel.  [default: one per processor]", metavar="N", rerun=False
+        "--workers", "Mutants to check in parallel.  [default: one per CPU]", metavar="N", rerun=False
     )
     at_most: str | None = option("--at-most", "Check at most N mutants, sampled evenly across the source.", metavar="N")
     least: str | None = option("--least", "Fail if the mutation score is below PERCENT.", metavar="PERCENT")

@@ -53,7 +53,7 @@ def _write_starter(file: Path, name: str, page: TextPage) -> int:
         raise UsageError(f"{file} already exists", hint="choose another name") from None
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
-    page.line(f"Wrote {file}: {STARTERS[name]} with a bug in it.")
+    page.line(f"Wrote {file}: a model of {STARTERS[name]}. It has a bug.")
     page.blank()
     page.line(f"Find the bug:  quorate check {shell.quote(str(file))}")
     return Exit.HOLDS

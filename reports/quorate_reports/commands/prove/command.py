@@ -62,11 +62,11 @@ class ProveOptions:
     """Prove with z3 that a model's invariants hold in executions of any length and, if possible, for any number of
     nodes.
 
-    Missing lemmas are searched for automatically, for 20 s or for --max-time. If the proof is still incomplete, the
+    Quorate tries to infer missing lemmas, for 20 s or until --max-time. If the proof is still incomplete, the
     counterexample to induction is saved with its diagram.
 
-    Exit code: 0 proved, 10 nothing to prove, 12 violated, 20 not proved;
-    75, 14 a step fails, 150 load error, 151 bad parameter, 2 usage, 255 internal.
+    Exit code: 0 proved, 10 nothing to prove, 12 violated, 14 assertion, 20 not proved, 75 runtime error in the model,
+    150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)
@@ -104,7 +104,7 @@ class ProveOptions:
     )
     workers: str | None = option(
         "--workers",
-        "Number of solver processes.  [default: one per processor]",
+        "Number of solver processes.  [default: one per CPU]",
         metavar="N",
         group=ENGINE,
         rerun=False,

@@ -61,7 +61,7 @@ class ReceiptOptions:
     Exit code: 0 no findings, 10 there are findings, or the receipt is no longer valid; otherwise as for `check`.
     """
 
-    model: str | None = argument("MODEL", "A model, or a receipt to --verify.  [default: latest]", required=False)
+    model: str | None = argument("MODEL", "A model, or with --verify a receipt (default: the latest).", required=False)
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     code: tuple[str, ...] = option(
@@ -91,7 +91,7 @@ class ReceiptCommand:
             result = verify_receipt(saved, lambda: self._rebuild_receipt(saved))
             return write_verdict(self.page, path, saved, result, is_json=self.options.format == "json")
         if self.options.model is None:
-            raise UsageError("MODEL is missing", hint="see quorate receipt --help")
+            raise UsageError("MODEL is missing", hint="see `quorate receipt --help`")
         receipt = self._build_receipt(self.options)
         reproduce = shell_command("receipt", self.options)
         # Store POSIX syntax, because `--verify` parses the command again, possibly on another platform.

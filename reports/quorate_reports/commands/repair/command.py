@@ -108,7 +108,7 @@ class RepairCommand:
             if result.changes:
                 self._write_code_advice(result)
                 self.page.blank()
-                self.page.verbatim(f"{self.list_command} --apply 1")
+                self.page.verbatim(f"Apply repair 1:  {self.list_command} --apply 1")
         return int(_exit_code(result))
 
     def _write_code_advice(self, result: MendResult) -> None:

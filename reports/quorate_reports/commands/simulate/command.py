@@ -76,7 +76,7 @@ class SimulateOptions:
         "--deadlock", "Report database deadlocks and states with no enabled step.", default=False, group=ENGINE
     )
     threads: str | None = option(
-        "--threads", "Number of threads.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False
+        "--threads", "Number of threads.  [default: one per CPU]", metavar="N", group=ENGINE, rerun=False
     )
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()

@@ -66,12 +66,12 @@ class TestOptions:
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
     update: bool = option("--update", "Regenerate the baseline, quorate.lock.", default=False)
-    all: bool = option("--all", "Run the big checks too.", default=False)
+    all: bool = option("--all", 'Also run the checks with size = "big".', default=False)
     only: tuple[str, ...] = option(
         "--only", "Run only matching checks, as in 'raft*'; repeatable.", default=(), metavar="PATTERN"
     )
     workers: str | None = option(
-        "--workers", "Checks to run in parallel.  [default: one per processor]", metavar="N", rerun=False
+        "--workers", "Checks to run in parallel.  [default: one per CPU]", metavar="N", rerun=False
     )
     max_time: str | None = max_time_option("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
     folder: Path | None = folder_option()

@@ -79,7 +79,7 @@ def test_apply_without_a_list_searches_each_time(search, quorate):
 
 
 def test_suggested_command_finds_the_list_in_another_folder(search, quorate):
-    command = quorate("mend", "counter.py", "--out", "elsewhere").out.splitlines()[-1]
+    command = quorate("mend", "counter.py", "--out", "elsewhere").out.partition("Apply repair 1:")[2].strip()
     assert quorate(*command.split()[1:]).code == Exit.HOLDS
     assert search.count == 1
 

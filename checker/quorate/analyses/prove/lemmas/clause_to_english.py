@@ -62,7 +62,7 @@ class _EnglishRenderer:
         self.vocabulary = vocabulary
         self.introduced: set[str] = set()
         networks = [kind for kind in vocabulary.model.variables.values() if isinstance(kind, NetworkType)]
-        self.sent = "was sent" if any(kind.form == "set" for kind in networks) else "is on its way"
+        self.sent = "was sent" if any(kind.form == "set" for kind in networks) else "is in transit"
 
     def is_integer_variable(self, name: str) -> bool:
         return isinstance(self.vocabulary.bound.get(name), IntType)
@@ -161,7 +161,7 @@ class _EnglishRenderer:
         """Return the noun for the elements of a comprehension loop, and a description of its filters."""
         match loop.iter:
             case ast.Call(func=ast.Attribute(attr="of"), args=[ast.Attribute(attr=name)]):
-                noun = f"{_humanize(name)} on its way"
+                noun = f"{_humanize(name)} in transit"
             case ast.Attribute(attr=name):
                 noun = _type_noun(name)
             case _:
@@ -202,7 +202,7 @@ class _EnglishRenderer:
                 noun, filters = self.render_loop(loop)
                 return f"the number of {_qualify_noun(noun, filters)}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=ast.Constant(), generators=[loop])]):
-                return f"the number of {self.render_loop(loop)[0].replace(' on its way', 's on their way')}"
+                return f"the number of {self.render_loop(loop)[0].replace(' in transit', 's in transit')}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=summand, generators=[loop])]):
                 noun, _ = self.render_loop(loop)
                 return f"the sum of {self.render_summand(summand)} over every {noun}"
@@ -223,7 +223,7 @@ class _EnglishRenderer:
             case ast.Attribute(value=ast.Name(id="one" | "further"), attr=name):
                 return f"its {_humanize(name)}"
             case ast.Attribute(value=base, attr="index"):
-                return f"the place of {self.render(base)}"
+                return f"the index of {self.render(base)}"
             case ast.Attribute(attr=name) if name.isupper():
                 return name.lower().replace("_", " ")
             case ast.Attribute(value=ast.Subscript() | ast.Attribute() as base, attr=name):
