@@ -147,7 +147,8 @@ def parse_options(options_class: type[Options], command: str, args: Sequence[str
     if unknown:
         flags = [flag for field in fields.values() for flag in field.metadata.get("flags", ())]
         noun = "option" if unknown[0].startswith("-") else "argument"
-        hint = _parameter_hint(namespace, unknown) or did_you_mean(unknown[0].partition("=")[0], flags)
+        hint = parameter_hint(namespace, [*unknown, *getattr(namespace, "more_models", ())])
+        hint = hint or did_you_mean(unknown[0].partition("=")[0], flags)
         raise UsageError(f"{command} has no {noun} {unknown[0]}", hint=hint or see_help)
     values = {name: tuple(value) if isinstance(value, list) else value for name, value in vars(namespace).items()}
     for name, value in values.items():
@@ -167,7 +168,7 @@ def _invalid_choice(command: str, metadata: Mapping[str, Any], value: str) -> Us
     return UsageError(f"{name} cannot be {value}", hint=hint)
 
 
-def _parameter_hint(namespace: argparse.Namespace, unknown: Sequence[str]) -> str | None:
+def parameter_hint(namespace: Any, unknown: Sequence[str]) -> str | None:
     """Suggest `-p NAME=VALUE` if the first unknown argument looks like an attempt to set a model parameter."""
     if not hasattr(namespace, "parameters"):
         return None

@@ -96,7 +96,7 @@ def diagnostic_annotations(diagnostics: Sequence[Diagnostic]) -> list[str]:
         annotation(
             "error" if diagnostic.severity == "error" else "warning",
             "\n".join(part for part in (diagnostic.message, diagnostic.hint and f"help: {diagnostic.hint}") if part),
-            title=diagnostic.code,
+            title=diagnostic.code or "quorate",
             span=diagnostic.span,
         )
         for diagnostic in diagnostics

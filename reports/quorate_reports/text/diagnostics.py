@@ -12,14 +12,20 @@ from quorate_reports.text.wording import pluralize
 MAX_DIAGNOSTICS = 10
 
 
-def write_diagnostic(page: TextPage, diagnostic: Diagnostic) -> None:
-    """Write a diagnostic's location, code and message, its underlined source line (never wrapped), and its hint."""
+def write_diagnostic(page: TextPage, diagnostic: Diagnostic, *, wraps: bool = True, quiet: bool = False) -> None:
+    """Write a diagnostic's location, code and message and, unless `quiet`, its underlined source line and its hint.
+
+    Editors parse the first line, for which `wraps` must be false.
+    """
     span = diagnostic.span
     style = BAD if diagnostic.severity == "error" else WARN
     location = f"{printable(span.path)}:{span.line}:{span.column + 1}: " if span is not None else ""
-    label = f"{diagnostic.severity}[{diagnostic.code}]"
-    page.line(location, (label, style), f": {printable(diagnostic.message)}")
-    if span is not None and span.source_line().strip():
+    label = f"{diagnostic.severity}[{diagnostic.code}]" if diagnostic.code else diagnostic.severity
+    page.line(location, (label, style), f": {printable(diagnostic.message)}", wraps=wraps)
+    if quiet:
+        return
+    # A span that ends at the start of the file stands for the whole file.
+    if span is not None and (span.end_line, span.end_column) != (1, 0) and span.source_line().strip():
         line_number = str(span.line)
         page.line((f"{line_number} | ", DIM), span.source_line(), indent=2, wraps=False)
         page.line((f"{' ' * len(line_number)} | ", DIM), (span.mark(), style), indent=2, wraps=False)
@@ -37,11 +43,12 @@ def write_diagnostics(page: TextPage, diagnostics: Sequence[Diagnostic]) -> None
         page.line(f"and {len(diagnostics) - MAX_DIAGNOSTICS} more; quorate check MODEL --only-read shows them all")
 
 
-def write_lint_report(page: TextPage, subject: str, diagnostics: Sequence[Diagnostic]) -> None:
+def write_lint_report(page: TextPage, subject: str, diagnostics: Sequence[Diagnostic], *, quiet: bool = False) -> None:
     """Write all diagnostics, followed by the number of errors and warnings in `subject`."""
     for diagnostic in diagnostics:
-        write_diagnostic(page, diagnostic)
-        page.blank()
+        write_diagnostic(page, diagnostic, wraps=False, quiet=quiet)
+        if not quiet:
+            page.blank()
     errors = sum(diagnostic.severity == "error" for diagnostic in diagnostics)
     if not diagnostics:
         page.line(("no errors", GOOD), f" in {printable(subject)}")

@@ -29,6 +29,10 @@ ENTRY_POINT_GROUP = "quorate.models"
 """The entry point group that registers models: `my-protocol = "my_package.my_module:MyProtocol"`."""
 
 
+class NoModelError(LoadError):
+    """A module that loads, but defines no model."""
+
+
 def find_model(spec: str) -> type[Model]:
     """Return the model class that `spec` names.
 
@@ -271,7 +275,7 @@ def _select_model(module: ModuleType, name: str, target: str) -> type[Model]:
     if len(candidates) == 1:
         return candidates[0]
     if not candidates:
-        raise LoadError(f"{target} defines no model", hint=_missing_model_hint(module))
+        raise NoModelError(f"{target} defines no model", hint=_missing_model_hint(module))
     raise LoadError(
         f"{target} has several models: {', '.join(model.__name__ for model in candidates)}",
         hint=f"name one: {target}:{candidates[0].__name__}",

@@ -17,7 +17,7 @@ from quorate.language.generated_steps import declared_variables
 from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.options import shell_command
+from quorate_reports.cli.options import parameter_hint, shell_command
 from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate_reports.cli.save_trace import require_report_file
 from quorate_reports.commands.check.next_commands import suggest_next_steps, suggest_reduce
@@ -237,15 +237,30 @@ def _validate_report_path(path: Path, grid: ParameterGrid) -> None:
     require_report_file(path, "--report")
 
 
-def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    if options.only_read:
-        from quorate_reports.commands.check.lint import run_lint
+def _require_single_model(options: CheckOptions) -> None:
+    """Raise UsageError for the arguments that only `--only-read` accepts."""
+    if options.more_models:
+        hint = parameter_hint(options, options.more_models)
+        message = f"check searches one model at a time, so it has no argument {options.more_models[0]}"
+        raise UsageError(message, hint=hint or "add --only-read to compile several files, or use `quorate test`")
+    if options.skip_non_models:
+        raise UsageError("--skip-non-models needs --only-read", hint="add --only-read")
 
-        return run_lint(options.model, options.format, page)
+
+def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
+    def run_once(current: CheckOptions) -> int:
+        if current.only_read:
+            return run_lint(current, page, errors)
+        return CheckCommand(current, page, errors, interrupted).run()
+
+    if options.only_read:
+        from quorate_reports.commands.check.lint import run_lint, validate_lint_options
+
+        validate_lint_options(options)
+    else:
+        _require_single_model(options)
     if options.watch:
         from quorate_reports.commands.check.watch import watch
 
-        return watch(
-            options, page, errors, interrupted, lambda current: CheckCommand(current, page, errors, interrupted).run()
-        )
-    return CheckCommand(options, page, errors, interrupted).run()
+        return watch(options, page, errors, interrupted, run_once)
+    return run_once(options)

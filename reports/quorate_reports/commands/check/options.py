@@ -21,6 +21,7 @@ from quorate_reports.cli.options import (
     parameters_option,
     quiet_option,
     report_format,
+    variadic_argument,
 )
 
 CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
@@ -37,13 +38,25 @@ class CheckOptions:
     """
 
     model: str = argument("MODEL", MODEL_HELP)
+    more_models: tuple[str, ...] = variadic_argument("MODEL", "More models or files, with --only-read.")
     parameters: tuple[str, ...] = parameters_option("Set a model parameter, or sweep it with low..high or a,b.")
-    only: tuple[str, ...] = option("--only", "Check only this property; repeatable.", default=(), metavar="PROPERTY")
+    only: tuple[str, ...] = option(
+        "--only",
+        "Check only this property, and save its witness if it has one; repeatable.",
+        default=(),
+        metavar="PROPERTY",
+    )
     along: str | None = along_option()
     watch: bool = option("--watch", "Rerun the check whenever the model is saved.", default=False, rerun=False)
     only_read: bool = option(
         "--only-read",
         "Report errors and warnings in the source without exploring any states.",
+        default=False,
+        group=ENGINE,
+    )
+    skip_non_models: bool = option(
+        "--skip-non-models",
+        "With --only-read, succeed even if no file defines a model.",
         default=False,
         group=ENGINE,
     )
@@ -119,6 +132,10 @@ class CheckOptions:
         "-v --verbose", "Also print docstrings, z3 results and coverage.", default=False, rerun=False
     )
     quiet: bool = quiet_option()
+
+    @property
+    def models(self) -> tuple[str, ...]:
+        return (self.model, *self.more_models)
 
     @property
     def is_json(self) -> bool:

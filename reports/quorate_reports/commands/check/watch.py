@@ -15,6 +15,7 @@ from quorate.language.loading.importer import loaded_files
 from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.commands.check.run_check import parse_limits
 from quorate_reports.text.console import DIM, TextPage
+from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate_reports.commands.check.options import CheckOptions
@@ -41,21 +42,23 @@ def watch(
     # No edit of the model can fix an invalid option, so report it before watching.
     parse_limits(options)
     options = replace(options, no_z3=options.z3_time is None)
-    file = (resolve_model_file(split_spec(options.model)[0]) or Path("model.py")).resolve()
+    files = [file.resolve() for spec in options.models if (file := resolve_model_file(split_spec(spec)[0]))]
+    folders = {file.parent for file in files} or {Path.cwd()}
+    subject = pluralize(len(options.models), "file") if options.more_models else options.model
     sources: dict[Path, bytes] = {}
     while True:
         # Read the files before checking, so that an edit made during the check is noticed.
-        sources = _read_files({*sources, file, *file.parent.glob("*.py")})
+        sources = _read_files({*sources, *files, *(file for folder in folders for file in folder.glob("*.py"))})
         if enable_ansi_escapes(page.stream):
             page.stream.write(CLEAR_SCREEN)
         code = run_reporting_errors(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
         page.blank()
-        page.line((f"Watching {options.model}. Press Ctrl-C to stop.", DIM))
+        page.line((f"Watching {subject}. Press Ctrl-C to stop.", DIM))
         page.flush()
         loaded = loaded_files()
         sources = loaded | sources
         # The imports of a file that fails to load are unknown, so watch all its sibling files.
-        watched = loaded if loaded and loaded.get(file, sources[file]) == sources[file] else sources
+        watched = loaded if loaded and all(loaded.get(file) == sources[file] for file in files) else sources
         if not _wait_for_change({path: sources[path] for path in watched}, interrupted or (lambda: False)):
             return code
 
