@@ -71,8 +71,8 @@ def test_documented_matcher_finds_every_kind_of_error(quorate):
         ("imports.py", "1", "1", "error", "Q002"),
         ("bad.py", "8", "9", "error", "Q203"),
         ("binary.py", "1", "1", "error", found[4][4]),
-        ("unused.py", "4", "5", "warning", "Q901"),
-        ("unused.py", "4", "5", "warning", "Q902"),
+        ("unused.py", "4", "13", "warning", "Q901"),
+        ("unused.py", "4", "13", "warning", "Q902"),
     ]
     assert found[3][5].endswith(LONG_NAME)
     assert len(quorate("check", "--only-read", "-q", "missing.py", *files).out.splitlines()) == len(found) + 1
