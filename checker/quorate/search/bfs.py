@@ -142,6 +142,7 @@ class BreadthFirstSearch:
         self.stats = SearchStats([0] * actions, [0] * actions, [], self.dropped, initial=initial_count)
         self.level_ends: list[int] = []
         self.level_sizes: list[int] = []
+        self._queued: tuple[object, list[int]] | None = None
         self.checks_deadlock = self.deadlock
         self.open_properties = [k for k, check in enumerate(kernel.check) if check is not None]
         self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonicalizer, self.limits.max_memory)
@@ -181,9 +182,18 @@ class BreadthFirstSearch:
     @property
     def levels(self) -> tuple[int, ...]:
         """The number of states at each depth. The deepest level may be incomplete."""
-        bounds = self._level_bounds
-        queued = [self.count_states(min(max(begin, self.stats.expanded), end), end) for begin, end in pairwise(bounds)]
+        queued = self._queued_by_level()
         return tuple(size + rest for size, rest in zip_longest(self.level_sizes, queued, fillvalue=0))
+
+    def _queued_by_level(self) -> list[int]:
+        """Count the unexpanded states of each level. The counts are memoized until the search advances, because with
+        symmetry reduction counting canonicalizes the whole queue."""
+        bounds, expanded = self._level_bounds, self.stats.expanded
+        key = (bounds, expanded, self.canonicalizer)
+        if self._queued is None or self._queued[0] != key:
+            counts = [self.count_states(min(max(begin, expanded), end), end) for begin, end in pairwise(bounds)]
+            self._queued = key, counts
+        return self._queued[1]
 
     @property
     def _level_bounds(self) -> list[int]:
@@ -193,7 +203,7 @@ class BreadthFirstSearch:
     @property
     def frontier_size(self) -> int:
         """The number of states discovered but not yet expanded."""
-        return self.count_states(self.stats.expanded, self.store.count)
+        return sum(self._queued_by_level())
 
     def count_states(self, first: int, end: int) -> int:
         """Count the states represented by the IDs `first` .. `end` - 1, including every member of each orbit."""

@@ -20,6 +20,7 @@ from quorate import (
 from quorate.compiler.build import ModelBuild
 from quorate.host.deadline import Deadline, DeadlineExceeded, check_deadline
 from quorate.language.loading.finder import find_model
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.symmetry import reduction, smt_check
 from quorate.smt.encoding import ModelEncoding
 
@@ -172,3 +173,20 @@ def test_smt_encoding_aborts_when_the_deadline_has_passed(tmp_path):
     build = ModelBuild(find_model("paxos")(), tmp_path)
     with pytest.raises(DeadlineExceeded), Deadline(0.0).activate():
         ModelEncoding(build, build.model.model_properties())
+
+
+@pytest.mark.slow
+def test_queue_of_a_stopped_search_is_counted_once(monkeypatch):
+    """Counting canonicalizes every queued state, which can take as long as the search."""
+    ranges, count_states = [], BreadthFirstSearch.count_states
+
+    def record(search, first, end):
+        ranges.append((first, end))
+        return count_states(search, first, end)
+
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 0)
+    monkeypatch.setattr(BreadthFirstSearch, "count_states", record)
+    result = check(find_model("paxos"), properties=["agreement"], max_depth=6)
+    assert result.symmetry.nodes
+    assert result.states.left_on_queue > 0
+    assert ranges.count(ranges[-1]) <= 2

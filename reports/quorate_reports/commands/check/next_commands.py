@@ -91,7 +91,7 @@ def suggest_reduce(
 
     build = ModelBuild(model).with_selected_lemmas(options.only or None)
     selected, deadline = select_properties(build.model, options.only or None), None
-    if result.states.distinct >= MIN_STATES_TO_SWEEP and cause != "interrupted" and not options.no_z3:
+    if result.states.distinct >= MIN_STATES_TO_SWEEP and cause not in ("interrupted", "time") and not options.no_z3:
         deadline = Deadline(DEAD_CELL_SECONDS, interrupted or (lambda: False), time.process_time)
     reducible = reducible_properties(build, selected, deadline)
     if all(prop.kind == "reachable" for prop in reducible):

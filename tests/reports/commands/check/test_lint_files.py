@@ -31,7 +31,12 @@ class Counter(Model):
 """
 LONG_NAME = "misspelled_" * 10
 BAD = GOOD.replace("self.n = 1", f"self.{LONG_NAME} = 1")
-SCRIPT = "from quorate import check\nfrom good import Counter\nclass Failure(Exception): ...\nopen('executed', 'w').close()\n"
+SCRIPT = """\
+from quorate import check
+from good import Counter
+class Failure(Exception): ...
+open('executed', 'w').close()
+"""
 
 
 def write(**sources):

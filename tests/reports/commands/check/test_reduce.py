@@ -114,6 +114,17 @@ def test_a_large_stopped_search_suggests_dead_cell_reduction(quorate, monkeypatc
 
 
 @pytest.mark.slow
+def test_no_dead_cells_are_sought_after_the_time_limit(quorate, monkeypatch):
+    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 0)
+    deadlines = []
+    monkeypatch.setattr(
+        "quorate.analyses.reduce.opportunity.reducible_properties", lambda *args: deadlines.append(args[2]) or ()
+    )
+    quorate("check", "paxos", "-p", "acceptors=5", "--only", "agreement", "--max-time", "1ms", "--z3-time", "1ms")
+    assert deadlines == [None]
+
+
+@pytest.mark.slow
 def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate):
     Path("quorate.toml").write_text(SUITE)
     assert quorate("test", "--update").code == Exit.HOLDS
