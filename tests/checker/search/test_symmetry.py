@@ -184,7 +184,6 @@ def test_queue_of_a_stopped_search_is_counted_once(monkeypatch):
         ranges.append((first, end))
         return count_states(search, first, end)
 
-    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 0)
     monkeypatch.setattr(BreadthFirstSearch, "count_states", record)
     result = check(find_model("paxos"), properties=["agreement"], max_depth=6)
     assert result.symmetry.nodes

@@ -17,7 +17,7 @@ from quorate.data.lenient_parsing import ascii_hint
 from quorate.host.files import portable_path
 from quorate.host.input import STDIN_PATH, read_input_bytes, resolve_unicode_path
 from quorate.language.declaration_hints import hint_for_name_error, to_declaration_error
-from quorate.language.loading.importer import SourceImporter, load_file
+from quorate.language.loading.importer import SourceImporter, is_user_file, load_file
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
@@ -366,11 +366,13 @@ def _is_encoding_error(error: BaseException) -> bool:
 
 
 def _user_code_span(error: BaseException) -> Span | None:
-    """Return the span of the innermost traceback frame outside Quorate and the import system."""
+    """Return the span of the innermost traceback frame outside Quorate and the import system. A frame in the user's
+    own files takes precedence over one in a library that they call."""
     import traceback
 
     internal_dir = str(Path(__file__).parents[2])
-    for frame in reversed(traceback.extract_tb(error.__traceback__)):
+    frames = reversed(traceback.extract_tb(error.__traceback__))
+    for frame in sorted(frames, key=lambda frame: not is_user_file(frame.filename)):
         if not frame.filename.startswith((internal_dir, "<")) and frame.lineno is not None:
             start = frame.colno or 0
             end_line = frame.end_lineno or frame.lineno

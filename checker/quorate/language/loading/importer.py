@@ -159,7 +159,7 @@ class SourceImporter:
         for name, module in list(sys.modules.items()):
             if _is_namespace(module) and any(Path(top, name, "__init__.py").is_file() for top in (folder, self.root)):
                 self.hidden_modules[name] = sys.modules.pop(name)
-            elif name.partition(".")[0] in names and _is_user_file(getattr(module, "__file__", None)):
+            elif name.partition(".")[0] in names and is_user_file(getattr(module, "__file__", None)):
                 sources = vars(module).get(SOURCES_KEY)
                 if sources is None or not Path(module.__file__ or "").resolve().is_relative_to(folder):
                     self.hidden_modules[name] = sys.modules.pop(name)
@@ -201,7 +201,7 @@ class SourceImporter:
             return spec
         file = Path(str(spec.origin)).resolve()
         source = _source_path(file)
-        if source == file and not _is_user_file(spec.origin):
+        if source == file and not is_user_file(spec.origin):
             return spec
         if is_local or _find_loaded_module(file) is not None:
             spec.loader = _PathKeyedLoader(name, file, self)
@@ -396,7 +396,7 @@ def _is_namespace(module: ModuleType) -> bool:
     return isinstance(getattr(module, "__dict__", {}).get("__loader__"), NamespaceLoader)
 
 
-def _is_user_file(file: str | None) -> bool:
+def is_user_file(file: str | None) -> bool:
     """Return True for a `.py` file that is neither in the standard library nor in an installed package."""
     if file is None or not file.endswith(".py"):
         return False

@@ -133,7 +133,7 @@ def _is_shipped_model(path: tuple[str, ...]) -> bool:
     """Return True if a dotted path in one of Quorate's own packages is a model class."""
     for length in range(1, len(path)):
         try:
-            value = reduce(getattr, path[length:], importlib.import_module(".".join(path[:length])))
+            value: object = reduce(getattr, path[length:], importlib.import_module(".".join(path[:length])))
         except (ImportError, AttributeError):
             continue
         return isinstance(value, type) and issubclass(value, Model)

@@ -63,6 +63,8 @@ def test_documented_matcher_finds_every_kind_of_error(quorate):
     files = write(
         syntax="x = 1\nclass A(Model\n",
         imports="import absent_module\n" + GOOD,
+        library="import json\njson.loads('')\n" + GOOD,
+        default=GOOD.replace("    n =", "    k = Param(9, maximum=3)\n    n ="),
         bad=BAD,
         binary="\0",
         unused=GOOD.replace("    n =", "    spare = Int(0, 1, init=0)\n    n ="),
@@ -74,12 +76,14 @@ def test_documented_matcher_finds_every_kind_of_error(quorate):
         ("missing.py", "1", "1", "error", None),
         ("syntax.py", "2", "8", "error", "Q001"),
         ("imports.py", "1", "1", "error", "Q002"),
+        ("library.py", "2", "1", "error", "Q002"),
+        ("default.py", "3", "7", "error", None),
         ("bad.py", "8", "9", "error", "Q203"),
-        ("binary.py", "1", "1", "error", found[4][4]),
+        ("binary.py", "1", "1", "error", found[6][4]),
         ("unused.py", "4", "13", "warning", "Q901"),
         ("unused.py", "4", "13", "warning", "Q902"),
     ]
-    assert found[3][5].endswith(LONG_NAME)
+    assert found[5][5].endswith(LONG_NAME)
     assert len(quorate("check", "--only-read", "-q", "missing.py", *files).out.splitlines()) == len(found) + 1
 
 
