@@ -28,7 +28,11 @@ UNUSED_TOOLS = ("repair", "mutation", "conformance", "receipt", "suite", "diff",
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
+    "quorate_models/expected.toml",
+    "quorate_models/suites",
     "quorate_reports/agents",
+    "quorate_reports/cli/completions",
+    "quorate_reports/cli/language.md",
     "quorate_reports/formats/schemas",
 )
 """Modules omitted to keep the download small. The page only checks, proves and explores a model."""
