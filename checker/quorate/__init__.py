@@ -18,24 +18,9 @@ from quorate.language.actions import receive as receive
 from quorate.language.actions import require as require
 from quorate.language.actions import within as within
 from quorate.language.collection_arguments import elements as elements
-from quorate.language.collections import Bag as Bag
-from quorate.language.collections import Map as Map
-from quorate.language.collections import Seq as Seq
-from quorate.language.collections import Set as Set
-from quorate.language.declarations import Bool as Bool
-from quorate.language.declarations import Int as Int
-from quorate.language.declarations import Message as Message
-from quorate.language.declarations import Node as Node
-from quorate.language.declarations import Option as Option
-from quorate.language.declarations import Party as Party
-from quorate.language.declarations import Record as Record
-from quorate.language.declarations import Var as Var
 from quorate.language.history.declarations import History as History
 from quorate.language.milestones import milestone as milestone
 from quorate.language.model import Model as Model
-from quorate.language.networks import Network as Network
-from quorate.language.params import Bound as Bound
-from quorate.language.params import Param as Param
 from quorate.language.processes.declarations import process as process
 from quorate.language.properties.base import Property as Property
 from quorate.language.properties.base import constraint as constraint
@@ -62,8 +47,44 @@ from quorate.language.random_arguments import Random as Random
 from quorate.language.refinement import refines as refines
 from quorate.language.state import State as State
 from quorate.language.state import Transition as Transition
-from quorate.language.timers import Timer as Timer
-from quorate.language.versions import Version as Version
+
+if TYPE_CHECKING:
+    # The stub gives model variables the types of their values.
+    from quorate.language.static_types import Bag as Bag
+    from quorate.language.static_types import Bool as Bool
+    from quorate.language.static_types import Bound as Bound
+    from quorate.language.static_types import Int as Int
+    from quorate.language.static_types import Map as Map
+    from quorate.language.static_types import Message as Message
+    from quorate.language.static_types import Network as Network
+    from quorate.language.static_types import Node as Node
+    from quorate.language.static_types import Option as Option
+    from quorate.language.static_types import Param as Param
+    from quorate.language.static_types import Party as Party
+    from quorate.language.static_types import Record as Record
+    from quorate.language.static_types import Seq as Seq
+    from quorate.language.static_types import Set as Set
+    from quorate.language.static_types import Timer as Timer
+    from quorate.language.static_types import Var as Var
+    from quorate.language.static_types import Version as Version
+else:
+    from quorate.language.collections import Bag as Bag
+    from quorate.language.collections import Map as Map
+    from quorate.language.collections import Seq as Seq
+    from quorate.language.collections import Set as Set
+    from quorate.language.declarations import Bool as Bool
+    from quorate.language.declarations import Int as Int
+    from quorate.language.declarations import Message as Message
+    from quorate.language.declarations import Node as Node
+    from quorate.language.declarations import Option as Option
+    from quorate.language.declarations import Party as Party
+    from quorate.language.declarations import Record as Record
+    from quorate.language.declarations import Var as Var
+    from quorate.language.networks import Network as Network
+    from quorate.language.params import Bound as Bound
+    from quorate.language.params import Param as Param
+    from quorate.language.timers import Timer as Timer
+    from quorate.language.versions import Version as Version
 
 if TYPE_CHECKING:
     # These are imported on first use: `_lazy_exports` reads this block.
@@ -134,10 +155,10 @@ Model._compiles = _can_compile_action
 
 @functools.cache
 def _lazy_exports() -> dict[str, tuple[str, str]]:
-    """Map each name in the `TYPE_CHECKING` block above to its module and its name in that module."""
+    """Map each name in the last `TYPE_CHECKING` block above to its module and its name in that module."""
     # `get_data` also works in a zip file and with pytest's loader, which has no `get_source`.
     source = globals()["__loader__"].get_data(__file__)
-    block = next(node for node in ast.parse(source).body if isinstance(node, ast.If))
+    block = next(node for node in reversed(ast.parse(source).body) if isinstance(node, ast.If))
     imports = [node for node in block.body if isinstance(node, ast.ImportFrom)]
     return {alias.asname or alias.name: (str(node.module), alias.name) for node in imports for alias in node.names}
 

@@ -90,7 +90,7 @@ def _files(folder: Path) -> Iterator[Path]:
     for file in sorted(folder.rglob("*")):
         # Files compiled for this machine are useless in a browser.
         is_native = file.suffix == ".so" and file.name != "libz3.so"
-        if file.is_file() and "__pycache__" not in file.parts and not is_native:
+        if file.is_file() and "__pycache__" not in file.parts and not is_native and file.suffix != ".pyi":
             yield file
 
 

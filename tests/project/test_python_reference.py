@@ -40,7 +40,7 @@ def test_return_types_are_documented(entries):
     returned = {name for function in functions for name in re.findall(r"[A-Z]\w+", function.__annotations__["return"])}
     foreign = {"Any", "Callable", "Iterator", "None", "RuleBasedStateMachine"}
     # The docstrings of the functions that return these describe all that a caller needs.
-    opaque = {"CompletedPause", "Model", "MonitoredRun", "Property", "Scenario"}
+    opaque = {"CompletedPause", "Model", "MonitoredRun", "Property", "Scenario", "Table"}
     assert returned - foreign - opaque - {*entries} == set()
 
 

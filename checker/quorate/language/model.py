@@ -383,6 +383,15 @@ class Model:
 
     if TYPE_CHECKING:
         enabled = _enabled
+        # Generated for a model with timers, with a database, or with a `linearizable` register or store.
+        tick: Any
+        db: Any
+        invoke_read: Callable[..., None]
+        invoke_write: Callable[..., None]
+        invoke_cas: Callable[..., None]
+        return_read: Callable[..., None]
+        return_write: Callable[..., None]
+        return_cas: Callable[..., None]
     else:
 
         def __getattr__(self, name):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Mapping
 from types import FunctionType
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, cast
 
 from quorate.data.errors import DeclarationError, join_names
 from quorate.language.actions import Fairness
@@ -24,6 +24,9 @@ from quorate.language.declarations import (
 )
 from quorate.language.params import Expression, NodeCount
 from quorate.language.types import Type
+
+if TYPE_CHECKING:
+    from quorate.language.static_types import Table
 
 MAX_ROWS = 64
 """The row count assumed for a table whose ids are integers."""
@@ -248,7 +251,7 @@ def table(
     rows: Any = ...,
     unique: Iterable[Any] = (),
     symmetric: bool = True,
-) -> Any:
+) -> Table:
     """Declare a table: `jobs = table(Job, count=2)`, with `Job = Record(status=Status, owner=Worker | None)`.
 
     The table holds up to `count` rows; with `id=Customer` it holds up to one per customer. `rows` is the initial value
@@ -281,7 +284,7 @@ def table(
     declared = DatabaseTable(record, Node(count, symmetric=symmetric) if id is None else as_declaration(id), rows, keys)
     declared.is_counted = id is None
     declared.rows = declared.with_row_ids(rows)
-    return declared
+    return cast("Table", declared)
 
 
 class Transaction(_DatabaseDeclaration):

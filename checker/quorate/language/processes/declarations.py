@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import functools
 import inspect
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any
 
@@ -65,7 +65,7 @@ class Process(Declaration):
 
 
 def process(
-    method: FunctionType | None = None, /, *, fair: Fairness = None, durable: bool = False, **arguments: Any
+    method: Callable[..., Any] | None = None, /, *, fair: Fairness = None, durable: bool = False, **arguments: Any
 ) -> Any:
     """Declare a sequential process: a generator method that pauses at each `yield`, run by the node in its argument.
 
