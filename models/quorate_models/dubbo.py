@@ -49,7 +49,7 @@ class Dubbo(Model):
         require(self.notifies() and self.registry_up and self.known is not None and self.known != self.registered)
         self.known = self.registered
 
-    def notifies(self):
+    def notifies(self) -> bool:
         """Return whether the registry notifies subscribers of changes."""
         return True
 

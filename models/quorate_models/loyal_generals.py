@@ -67,7 +67,7 @@ class LoyalGenerals(Model):
         for g in self.General:
             self.vote[g] = None
 
-    def has_terms(self):
+    def has_terms(self) -> bool:
         """Return whether a split vote is followed by a new term."""
         return True
 

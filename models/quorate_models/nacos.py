@@ -18,7 +18,7 @@ class Nacos(Consistency):
 
     idea = "Service registries"
 
-    class Mode(Enum):
+    class Mode(Enum):  # pyright: ignore[reportIncompatibleVariableOverride]
         """The storage mode: `cp` for persistent instances, `ap` for ephemeral ones."""
 
         CP = "cp"

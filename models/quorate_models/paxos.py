@@ -97,7 +97,7 @@ class Paxos(Model):
         """A proposer proposes the value of the highest-ballot vote in its quorum (Phase2a; section 2.2, 2 (a))."""
         self.require_promises(m.bal, quorum)
         require(m.acc in quorum and m.vote is not None and self.outranks(m, quorum))
-        self.network.send(self.Accept(bal=m.bal, val=m.vote.val))
+        self.network.send(self.Accept(bal=m.bal, val=m.vote.val))  # pyright: ignore[reportOptionalMemberAccess]
 
     def require_promises(self, b, quorum):
         """Require that ballot b has promises from the quorum and no proposal yet (guard of Phase2a)."""

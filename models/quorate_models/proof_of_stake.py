@@ -69,6 +69,6 @@ class LongRangeAttack(ProofOfStake):
         require(v in self.staked and any(self.is_final(b) and v in self.votes[b] for b in self.Branch))
         self.staked.discard(v)
 
-    def at_stake(self):
+    def at_stake(self):  # pyright: ignore[reportIncompatibleMethodOverride]
         """Return the validators that have not withdrawn their stake."""
         return self.staked

@@ -69,7 +69,7 @@ class RedisMeet(Model):
             self.link[j][i] = self.Link.KNOWN
         self.link[i][j] = self.after_failure()
 
-    def after_failure(self):
+    def after_failure(self) -> Link:
         """Return the link state after an unanswered MEET: the node retries the MEET."""
         return self.Link.MEET
 

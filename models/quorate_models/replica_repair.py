@@ -57,7 +57,7 @@ class ReplicaRepair(Model):
         require(r in self.new and s not in self.new)
         self.new.add(s)
 
-    def is_read(self):
+    def is_read(self) -> bool:
         """Return whether clients read this key."""
         return True
 

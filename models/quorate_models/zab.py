@@ -76,7 +76,7 @@ class Zab(Model):
         require(self.role[i] != self.Role.LOOKING and self.may_look(i))
         self.forget_role(i)
 
-    def may_look(self, i):
+    def may_look(self, i) -> bool:
         """Return whether server i has no pending work to finish first."""
         return True
 

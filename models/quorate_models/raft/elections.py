@@ -85,7 +85,7 @@ class Elections(Model):
 
     # -- hooks for later layers and broken variants
 
-    def may_stand(self, i):
+    def may_stand(self, i) -> bool:
         """Return whether server i may start an election after a timeout."""
         return True
 
@@ -97,7 +97,7 @@ class Elections(Model):
         """Return whether server j may vote for candidate i: same term, no other vote, up-to-date log (5.2, 5.4.1)."""
         return self.term[j] == self.term[i] and self.voted_for[j] in (None, i) and self.up_to_date(i, j)
 
-    def up_to_date(self, i, j):
+    def up_to_date(self, i, j) -> bool:
         """Return whether candidate i's log is at least as up to date as j's (5.4.1). This layer has no logs."""
         return True
 
