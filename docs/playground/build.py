@@ -24,7 +24,7 @@ RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
 """Pure-Python dependencies that are bundled in full."""
-UNUSED_TOOLS = ("repair", "mutation", "conformance", "receipt", "suite", "diff", "simulate")
+UNUSED_TOOLS = ("repair", "mutation", "conformance", "receipt", "suite", "diff", "simulate", "probabilistic")
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
