@@ -7,8 +7,7 @@ would permit `Map[K, V]`, which the loader reports as a mistake. Records, messag
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
-from types import UnionType
-from typing import Any, Generic, Self, TypeAlias, overload
+from typing import Any, Generic, Protocol, Self, TypeAlias, overload
 
 from typing_extensions import TypeVar
 
@@ -24,7 +23,12 @@ _V = TypeVar("_V", default=Any)
 _Size: TypeAlias = int | params.Expression
 # A model writes a collection as a Python literal. Like a read of an option, a write of None is not checked.
 _Written: TypeAlias = _Value | AbstractSet[Any] | list[Any] | tuple[Any, ...] | dict[Any, Any] | None
-_TypeOf: TypeAlias = _Declared[_Value, object] | type[_Value] | UnionType
+_TypeOf: TypeAlias = _Declared[_Value, object] | type[_Value] | _EnumOrNone[_Value]
+
+class _EnumOrNone(Protocol[_Read]):
+    # Matches a `types.UnionType`. Naming that class instead would leave the type variable unsolved in pyright.
+    @property
+    def __args__(self) -> tuple[_Read, ...]: ...
 
 # The values that a method reads from `self`.
 
@@ -171,12 +175,14 @@ class Timer(_Declared[int | Any, int | Any], timers.Timer): ...
 class Network(_Declared[Any, NetworkValue], networks.Network): ...
 
 class Version(_Declared[Any, VersionAllocator], versions.Version):
-    def __add__(self, offset: int) -> Any: ...
+    def __add__(self, offset: int) -> Version: ...  # type: ignore[override]
 
 class Record(_Declared[Any, Any], declarations.Record):
-    def __or__(self, other: Any) -> Any: ...
-    def __ror__(self, other: Any) -> Any: ...
+    # Not `Any`, because pyright would take the values of `Ask | Vote | None` for `object`.
+    def __or__(self, other: Any) -> _Union: ...
+    def __ror__(self, other: Any) -> _Union: ...
 
+class _Union(Record, declarations.Union): ...  # type: ignore[misc]
 class Message(Record, declarations.Message): ...
 
 class Var(_Declared[_Value, _Value], declarations.Var):

@@ -141,6 +141,8 @@ class Everything(Model):
     log = Seq(Bool(), 2, init=())
     inbox = Bag(Role, 2, init=())
     elected = History(Map(Peer, Bool(), init=False))
+    latest = Map(Peer, Vote | Hello | None, init=None)
+    roles = Map(Peer, Role | None, init=None)
     network = Network(Hello)
     jobs = table(Vote, count=2)
     current = Var(jobs | None, init=None)
@@ -161,6 +163,8 @@ class Everything(Model):
         reveal_type(self.log[1:])  # SeqValue[bool]
         reveal_type(self.inbox)  # BagValue[Role]
         reveal_type(self.elected)  # MapValue[NodeValue, bool]
+        reveal_type(self.latest)  # MapValue[NodeValue, Any]
+        reveal_type(self.roles)  # MapValue[NodeValue, Any]
         reveal_type(self.network)  # NetworkValue
         reveal_type(self.jobs.filter(value=1))  # QuerySet
 
