@@ -91,7 +91,7 @@ def row(number: int, pool: ProcessPoolExecutor) -> list[str]:
 
 def main() -> None:
     """Print a line for each search."""
-    gains = "times as fast", "the machine gives", "cores at work", "not parallel", "16 cores at most"
+    gains = "speedup", "machine speedup", "busy cores", "serial share", "upper bound, 16 cores"
     table = Table("model", "properties", "one thread, s", "two, s", *gains, box=None)
     with ProcessPoolExecutor(2) as pool:
         # Start the worker processes before any thread exists.

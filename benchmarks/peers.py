@@ -69,8 +69,8 @@ def row(name: str, folder: Path) -> list[str]:
 
 def main() -> None:
     """Print a line for each search."""
-    ratios = ("times as fast", "with symmetry")
-    table = Table("model", "states", "every state, s", "symmetry, s", "C++, s", *ratios, "SPIN, s", *ratios, box=None)
+    ratios = ("speedup", "with symmetry")
+    table = Table("model", "states", "unreduced, s", "symmetry, s", "C++, s", *ratios, "SPIN, s", *ratios, box=None)
     for name in BY_HAND:
         with tempfile.TemporaryDirectory() as folder:
             table.add_row(*row(name, Path(folder)))
