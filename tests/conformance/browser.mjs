@@ -28,5 +28,5 @@ import numpy
 numpy.random = sys.modules["numpy.random"] = types.ModuleType("numpy.random")
 numpy.random.seed = numpy.random.get_state = numpy.random.set_state = lambda *_: None
 import pytest
-int(pytest.main(["-p", "no:cacheprovider", "-p", "no:xdist", *arguments]))
+int(pytest.main(["-p", "no:cacheprovider", "-p", "no:xdist", "-p", "no:time_machine", *arguments]))
 `);

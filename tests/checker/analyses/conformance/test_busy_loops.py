@@ -13,7 +13,7 @@ import pytest
 from quorate import NeverEnds, schedules
 from quorate.analyses.conformance.simulation import watchdog
 from quorate.analyses.conformance.simulation.threads import busy_loops
-from quorate.analyses.conformance.simulation.threads.preemption import UntracedBlock
+from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector, UntracedBlock
 
 pytestmark = pytest.mark.slow
 needs_signals = pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs POSIX signals")
@@ -222,6 +222,25 @@ def test_endless_loop_that_swallows_exceptions_is_reported():
 
     with pytest.raises(NeverEnds, match="loops in spin"):
         schedules(test)()
+
+
+@needs_signals
+def test_watchdog_starts_no_second_tracer_while_one_is_starting(monkeypatch):
+    started, trace = [], PreemptionInjector.trace_this_thread
+
+    def trace_slowly(tracer):
+        started.append(tracer)
+        for _ in range(2 if len(started) == 1 else 0):
+            signal.pthread_kill(get_ident(), signal.SIGVTALRM)
+        trace(tracer)
+
+    def test():
+        for _ in range(2):
+            signal.pthread_kill(get_ident(), signal.SIGVTALRM)
+
+    monkeypatch.setattr(PreemptionInjector, "trace_this_thread", trace_slowly)
+    schedules(runs=1)(test)()
+    assert len(started) == 1
 
 
 @needs_signals

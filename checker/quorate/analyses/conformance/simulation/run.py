@@ -75,6 +75,8 @@ def run(
                 failure = loop.final_failure(failure)
             failure = _failure_or_thread_error(failure, scheduler)
         finally:
+            # The test has left any busy loop, so the watchdog must not interrupt the cleanup.
+            scheduler.main.waits_for = None
             _shut_down_loop(main)
             # Break the reference cycle, because collecting hundreds of runs would be slow.
             del scheduler.new_loop

@@ -22,6 +22,7 @@ from quorate.analyses.conformance.simulation.threads.multiprocessing_pools impor
 from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_of_thread
 from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector
 from quorate.analyses.conformance.simulation.threads.scheduler import (
+    NO_PREEMPTION,
     TIME_LIMIT,
     NeverEnds,
     SimThread,
@@ -63,8 +64,10 @@ def schedule_threads(
 
 def start_tracing(scheduler: ThreadScheduler) -> None:
     """Trace the rest of the run. A run without threads is not traced unless it spins, because tracing is slow."""
-    if scheduler.tracer is None:
-        scheduler.tracer = PreemptionInjector(scheduler)
+    # The watchdog's signal must not start a second tracer meanwhile, which nothing would stop.
+    with NO_PREEMPTION:
+        if scheduler.tracer is None:
+            scheduler.tracer = PreemptionInjector(scheduler)
 
 
 def _shut_down_threads(scheduler: ThreadScheduler) -> None:

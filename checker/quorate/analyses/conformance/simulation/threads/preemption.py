@@ -130,8 +130,8 @@ class PreemptionInjector:
                 self._count_and_preempt(frame, point, progress)
             if point.loop is not None and not progress.loops.on_iteration(frame, point):
                 # Compute at full speed until the watchdog looks again or a thread starts.
-                scheduler.tracer = None
                 self.stop()
+                scheduler.tracer = None
         finally:
             if switches != scheduler.switches:
                 _refresh_locals(frame, point)
