@@ -179,7 +179,7 @@ def _end_pos(node: Any) -> tuple[int, int]:
     return node.end_lineno, node.end_col_offset
 
 
-def _explain_guard(stop: BaseException) -> Reason | None:
+def _explain_guard(stop: BaseException) -> Reason:
     """Explain the false condition of the `require` or `within` that raised `stop`."""
     for frame, span in _model_frames(stop):
         node = _node_at(span, ast.Call)
@@ -188,7 +188,8 @@ def _explain_guard(stop: BaseException) -> Reason | None:
             return Explainer().explain(node.args[0], env, SourcePrinter(span.path, _inlined_values(frame, span)))
         if (reason := _explain_blocked_process(frame)) is not None:
             return reason
-    return None
+    # The source is unavailable, or has changed since it was loaded.
+    return Reason("a guard is false")
 
 
 def _explain_blocked_process(frame: types.FrameType) -> Reason | None:

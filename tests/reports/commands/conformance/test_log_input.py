@@ -81,7 +81,7 @@ class Text(Log):
 def adapters(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("lock.py").write_text(LOCK)
-    return runpy.run_path("lock.py")
+    return runpy.run_path(str(tmp_path / "lock.py"))
 
 
 def line(msg, w, time=None, **more):
@@ -145,6 +145,11 @@ def has_valid_order(files, skew):
         is_valid(order) and all(may_precede(a, b) for n, a in enumerate(order) for b in order[n + 1 :])
         for order in permutations(events)
     )
+
+
+def test_log_is_rejected_even_if_the_source_of_the_guard_is_gone(adapters):
+    Path("lock.py").unlink()
+    assert check_log(adapters["Log"], *write([line("release", "a")])).exit_code == Exit.SAFETY
 
 
 @pytest.mark.slow
