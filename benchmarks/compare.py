@@ -23,17 +23,18 @@ SMALL_CHECKS = {"jobs.py": Exit.SAFETY, "two-phase-commit": Exit.HOLDS}
 """Models whose check is mostly start-up, with the expected exit code."""
 TIMED_SEARCH = """
 import json, sys, time, quorate
-from quorate.language.loading.finder import find_model
+from importlib.metadata import entry_points
 
 name, parameters, properties = json.loads(sys.argv[1])
-model = find_model(name)(**parameters)
+model = entry_points(group="quorate.models")[name].load()(**parameters)
 options = dict(properties=properties, threads=1, symmetry=False)
 quorate.check(model, max_states=10, **options)
 start = time.process_time()
 result = quorate.check(model, **options)
 print(json.dumps([result.states.distinct, time.process_time() - start]))
 """
-"""A program that times one search. The short check before it keeps imports out of the measurement."""
+"""A program that times one search, using only the public API that both installations share. The short check before it
+keeps imports out of the measurement."""
 
 
 def check_seconds(model: str, folder: Path, program: Path) -> float:

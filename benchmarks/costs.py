@@ -29,7 +29,7 @@ def memory(table: Table, cache: Path) -> None:
         # The first run includes compilation.
         *_, run = (command(*search.arguments, "--threads", "1", cache=cache) for _ in range(2))
         more = run.peak - command(*search.arguments, "--max-states", "10", cache=cache).peak
-        table.add_row(search.model, "bytes a state", f"{more / run.report['states']['distinct']:.1f}")
+        table.add_row(search.model, "bytes per state", f"{more / run.report['states']['distinct']:.1f}")
 
 
 def observing(table: Table) -> None:
@@ -54,7 +54,7 @@ def observing(table: Table) -> None:
             seconds[turn % 2].append(time.process_time() - began)
             search.close()
         share = min(seconds[0]) / min(seconds[1]) - 1
-        table.add_row(name, "processor time of noting conditions", f"{share:+.1%} of the search")
+        table.add_row(name, "CPU time of condition coverage", f"{share:+.1%} of the search")
 
 
 def main() -> None:

@@ -32,7 +32,7 @@ ENDIVE = {
 def main() -> None:
     """Measure, and print one table."""
     names = sys.argv[1:] or [*FILES, *SHIPPED]
-    table = Table("protocol", "proved for any", "facts", "seconds", "endive")
+    table = Table("protocol", "proved for any", "lemmas", "seconds", "endive")
     for name in names:
         model = find_model(str(FILES.get(name, name)))()
         began = _seconds()

@@ -135,7 +135,7 @@ def run(model: str, names: list[str]) -> dict[str, object]:
 
 def main() -> None:
     """Measure, and print one table."""
-    table = Table("properties", "fairness", "verdict", "search", "liveness", "times the search", "bytes a state more")
+    table = Table("properties", "fairness", "verdict", "search", "liveness", "ratio", "extra bytes per state")
     for model, fairness in (("Dials", "weak for each"), ("StrongDials", "strong for each")):
         alone = run(model, [])
         for names in ([name] for name in EACH) if model == "Dials" else [["all_zero_again"], ["last_moves"]]:

@@ -1,6 +1,6 @@
 """Measures the throughput of the conformance monitor: `python benchmarks/real_code.py`.
 
-The events come from random executions of the model that the monitor has not seen. *Again* replays the same executions,
+The events come from random executions of the model that the monitor has not seen. *Repeated* replays them,
 as schedule exploration does, and so hits the monitor's cache; a program whose states are always new does not benefit.
 Times are CPU time, the best of five runs.
 """
@@ -61,7 +61,7 @@ def seconds(rules: MonitorAutomaton, runs: list[list[Said]]) -> float:
 
 def main() -> None:
     """Print the table."""
-    table = Table("model", "steps a second", "again")
+    table = Table("model", "steps per second", "repeated")
     for model in MODELS:
         rules, new, again = MonitorAutomaton(model), [], []
         rules.compile()

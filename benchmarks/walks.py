@@ -13,7 +13,7 @@ WALKS = 50_000
 
 def main() -> None:
     """Print a row for each model."""
-    print(f"{'model':<18} {'words a state':>13} {'steps':>12} {'steps/s':>10}")
+    print(f"{'model':<18} {'state words':>13} {'steps':>12} {'steps/s':>10}")
     for name in MODELS:
         model = find_model(name)()
         # Run long enough to compile and cache optimized code.
