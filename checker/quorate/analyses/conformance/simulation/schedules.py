@@ -86,10 +86,7 @@ def schedules(
     if adapter_class is not None:
         require_adapter_class(adapter_class)
     faults = [faults] if isinstance(faults, str) else faults
-    for fault in faults:
-        if fault not in SUPPORTED_FAULTS:
-            hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"choose from {join_names(SUPPORTED_FAULTS)}"
-            raise UsageError(f"unknown fault {fault!r}", hint=hint)
+    _check_faults(faults)
     packages = [preempt] if isinstance(preempt, str) else list(preempt)
     _check_packages(packages)
     if runs < 1:
@@ -140,6 +137,13 @@ def schedules(
         return test
 
     return decorate if bare_test is None else decorate(bare_test)
+
+
+def _check_faults(faults: Collection[str]) -> None:
+    for fault in faults:
+        if fault not in SUPPORTED_FAULTS:
+            hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"choose from {join_names(SUPPORTED_FAULTS)}"
+            raise UsageError(f"unknown fault {fault!r}", hint=hint)
 
 
 def _check_packages(packages: Collection[object]) -> None:
