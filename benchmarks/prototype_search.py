@@ -15,7 +15,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I1, I64, POINTER, Function, Module, Value, bool_constant, i64
 from quorate.search.recent_state_cache import RecentStateCache
 from quorate.search.visited_set import VisitedSet
@@ -225,7 +225,7 @@ def compile_kernel(n: int, words: int, strip: int, unroll: bool) -> CompiledModu
     emit_visited_set(module, words)
     emit_expand(module, layout, words, strip)
     emit_consistent(module, layout, words)
-    return compile_module(lambda: module, "", None, unroll=unroll)
+    return compile_module(ModuleSource(str, module), None, unroll=unroll)
 
 
 def explore(code: CompiledModule, n: int, words: int, block: int) -> tuple[int, int, int, int]:

@@ -34,15 +34,8 @@ def worker():
 
 
 @pytest.fixture(autouse=True)
-def small_searches_are_like_large_ones(monkeypatch):
-    """Lower the thresholds so that small searches use several tasks, and symmetry reduction from the start."""
-    monkeypatch.setattr("quorate.analyses.disk_search.results.MIN_TASK_BLOCKS", 1)
-    monkeypatch.setattr("quorate.analyses.disk_search.results.TASKS_PER_LEVEL", 3)
-    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 1)
-    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_FOR_SMT", 1)
-    monkeypatch.setattr("quorate.search.symmetry.reduction.SMT_TIME_FRACTION", float("inf"))
-    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_PERMUTATIONS", 2)
-    # Skip fsync to save time.
+def small_searches_are_like_large_ones(every_optimization, monkeypatch):
+    """Also skip fsync, to save time."""
     monkeypatch.setattr("quorate.analyses.disk_search.search_directory.sync_to_disk", lambda path: None)
 
 

@@ -11,10 +11,10 @@ import z3
 
 import quorate
 from quorate import Model, Node, Param, Set, action, invariant, require
+from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
-from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 from quorate.data.verdict import Proved, Violated

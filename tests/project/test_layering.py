@@ -14,8 +14,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.codegen.kernel import CODEGEN_PACKAGES
-
 # Each source root holds one package.
 ROOTS = {
     "checker": "quorate",
@@ -242,30 +240,6 @@ def test_test_folders_mirror_source_folders(repository):
         for folder in sorted(mirrored)
         if not (repository / folder.parts[0] / ROOTS.get(folder.parts[0], "") / Path(*folder.parts[1:])).is_dir()
     ] == []
-
-
-@pytest.mark.slow
-def test_code_cache_key_covers_all_emitter_dependencies(repository):
-    """Regression: the cache key of machine code omitted `quorate.language`, which defines the order of values, so a fix
-    there would not have invalidated users' caches."""
-    imports = modules_imported(repository)
-    emitters = {}
-    for path in (repository / "checker/quorate").rglob("*.py"):
-        for node in ast.walk(ast.parse(path.read_bytes())):
-            if isinstance(node, ast.Call) and ast.unparse(node.func) == "codegen_digest":
-                module = ".".join(path.relative_to(repository / "checker").with_suffix("").parts)
-                emitters[module] = {*CODEGEN_PACKAGES, *(ast.literal_eval(argument) for argument in node.args)}
-    assert emitters.keys() >= {name for name in imports if "quorate.codegen.llvm.jit" in imports[name]} - {
-        "quorate.codegen.llvm.lookup_tables"  # imports only a function name
-    }
-    for emitter, folders in emitters.items():
-        needed, todo = {emitter}, [emitter]
-        while todo:
-            more = imports[todo.pop()] - needed
-            needed |= more
-            todo += more
-        covered = tuple(f"quorate.{folder.replace('/', '.')}." for folder in folders)
-        assert [name for name in sorted(needed) if name.count(".") > 1 and not name.startswith(covered)] == []
 
 
 def test_cycle_finder_detects_cycles():

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Span
+from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.coverage_warnings import UncoveredAction
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.reasons.unproved import BaseCaseFails, NotInductive, QueryTimedOut
@@ -356,6 +357,7 @@ def proving(trace, cti_trace):
         model=trace.model,
         parameters=trace.parameters,
         unbounded=("max_term",),
+        scope=ProofScope((ParameterRange("max_term", 1, None),)),
         verdict=Violated(wrong),
         properties=(
             result("election_safety", missing, Proof("not inductive", 1, 1.25, cti=cti, actions=parts)),

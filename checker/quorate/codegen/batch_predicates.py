@@ -8,14 +8,12 @@ from pathlib import Path
 
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import StateScanEmitter
-from quorate.codegen.kernel import codegen_digest
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I8, POINTER, Module
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
-from quorate.host.digest import digest
 
 
 class BatchPredicateEmitter(StateScanEmitter):
@@ -30,22 +28,22 @@ class BatchPredicateEmitter(StateScanEmitter):
         b.store(b.zext(holds, I8), b.gep(target, b.sub(self.current.get(), self.load_job(Job.FIRST)), I8))
 
 
+def _emit_predicates(system: ir.System) -> Module:
+    layout = state_layout(system.variables)
+    plans = plan_coverage(system)
+    module = Module()
+    for index in range(len(system.properties)):
+        BatchPredicateEmitter(module, system, layout, index, plans[len(system.actions) + index]).emit_function()
+    emit_module_init(module)
+    return module
+
+
 class BatchPredicates:
     """The properties of a system, compiled for batch evaluation. `quick` skips LLVM's optimizer."""
 
     def __init__(self, system: ir.System, cache_dir: Path | None, *, quick: bool = False) -> None:
         plans = plan_coverage(system)
-
-        def emit() -> Module:
-            layout = state_layout(system.variables)
-            module = Module()
-            for index in range(len(system.properties)):
-                BatchPredicateEmitter(module, system, layout, index, plans[len(system.actions) + index]).emit_function()
-            emit_module_init(module)
-            return module
-
-        key = digest(f"values\n{codegen_digest()}\n{system!r}")
-        self._code: CompiledModule = compile_module(emit, key, cache_dir, quick=quick)
+        self._code: CompiledModule = compile_module(ModuleSource(_emit_predicates, system), cache_dir, quick=quick)
         self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in plans)))()
 
     def evaluate(self, index: int, states: int, count: int) -> bytes:

@@ -11,22 +11,18 @@ from typing import Any, TypeVar
 
 from quorate.codegen.coverage import plan_coverage
 from quorate.codegen.fan_out import max_fan_out
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
-from quorate.host.cache import source_digest
-from quorate.host.digest import digest
 from quorate.language.properties.base import Property
 
 ADDRESS = ctypes.c_void_p
 MAX_FAN_OUT = 1 << 20
 Code = TypeVar("Code")
-CODEGEN_PACKAGES = ("compiler", "data", "host", "language", "codegen")
-"""The packages whose source determines the generated code, and therefore the cache key."""
 
 
 class Kernel:
@@ -88,28 +84,21 @@ def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = Tru
                 hint="lower a parameter, or give an argument a smaller type",
             )
     # Temporal properties are compiled separately, so they are not part of the key.
-    safety_system = replace(system, temporal=())
-    key = digest(f"{codegen_digest()}\n{safety_system!r}")
+    source = ModuleSource(_emit_kernel, replace(system, temporal=()))
+    return Kernel(system, layout, functools.partial(compile_module, source, cache_dir), quick, cache_dir)
 
-    @functools.cache
-    def emit_llvm_ir() -> str:
-        # Import the emitters only on a cache miss.
-        from quorate.codegen.entry_points import emit_entry_points
-        from quorate.codegen.llvm.lookup_tables import emit_module_init
 
-        module = Module()
-        emit_entry_points(module, system, layout)
-        emit_module_init(module)
-        return str(module)
+def _emit_kernel(system: ir.System) -> Module:
+    # Import the emitters only on a cache miss.
+    from quorate.codegen.entry_points import emit_entry_points
+    from quorate.codegen.llvm.lookup_tables import emit_module_init
 
-    return Kernel(system, layout, functools.partial(compile_module, emit_llvm_ir, key, cache_dir), quick, cache_dir)
+    module = Module()
+    emit_entry_points(module, system, state_layout(system.variables))
+    emit_module_init(module)
+    return module
 
 
 def kernel_for_build(build: ModelBuild, properties: tuple[Property, ...] | None = None) -> Kernel:
     """Return the kernel of `build` for the given `properties`, or for all of its properties by default."""
     return build_kernel(build.system(properties), build.cache_dir)
-
-
-def codegen_digest(*folders: str) -> str:
-    """Return a digest of the code generator's source: `CODEGEN_PACKAGES` and any additional `folders`."""
-    return source_digest(*CODEGEN_PACKAGES, *folders)

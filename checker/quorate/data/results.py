@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
+from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
 from quorate.data.reasons.coverage_warnings import CoverageWarning
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
@@ -431,7 +432,8 @@ class ProofResult(Renderable):
     """The result of `prove`. It is truthy if every property is proved.
 
     `properties` are the goals, and `lemmas` the auxiliary invariants proved with them; each has its proof. Proofs
-    marked `for_any` hold for all values of the `unbounded` parameters, of which `sizes` are the node counts. If the
+    marked `for_any` hold for all values of the `unbounded` parameters, of which `sizes` are the node counts.
+    `scope` is that of the most general proof; if a declaration restricts it, no parameter is `unbounded`. If the
     parameterized proof failed, `tried` names its parameters, `refused` lists the constructs that could not be encoded,
     and `gaps` the obligations that z3 did not prove, in order of failure. `instance_gaps` are those of the proof at
     fixed parameter values. `is_smallest` means that the parameters are the smallest at which a search finds a
@@ -464,6 +466,7 @@ class ProofResult(Renderable):
     skipped: tuple[SkippedProperty, ...] = ()
     step_labels: Mapping[str, str] = field(default_factory=dict)
     instance_gaps: tuple[ProofGap, ...] = ()
+    scope: ProofScope = field(default_factory=ProofScope)
 
     @property
     def missing(self) -> tuple[str, ...]:

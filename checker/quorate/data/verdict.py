@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import builtins
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from quorate.data.errors import Exit, Span
+from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons import inconclusive, induction, vacuous
 from quorate.data.reasons.inconclusive import InconclusiveReason, StopCause
 from quorate.data.reasons.vacuous import NoVerdicts, VacuityReason
 from quorate.data.trace import TEMPORAL_KINDS, Trace
+
+PROVED_STATUSES = ("inductive", "trivial")
+"""The values of `Proof.status` for a proof that succeeded."""
 
 
 @dataclass(frozen=True)
@@ -138,8 +142,8 @@ class Proof:
     `status` is "inductive", "trivial" (no type-correct state violates it), "violated" (in an initial state or within
     the first `k` states), "not inductive" (see `cti`), "unknown" (see `why`) or "skipped". `k` is the depth of
     k-induction, 1 for ordinary induction. `lemmas` are the invariants on which the proof depends, directly or
-    transitively. `actions` has the result for each action. `for_any` means that the proof holds for any number of
-    nodes.
+    transitively. `actions` has the result for each action. `scope` has the parameter values that the proof
+    covers, and `for_any` means that it covers all values of the free ones.
 
     A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
     step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty.
@@ -155,6 +159,7 @@ class Proof:
     for_any: bool = False
     bounds: tuple[str, ...] = ()
     possible_failures: tuple[str, ...] = ()
+    scope: ProofScope = field(default_factory=ProofScope)
 
     @property
     def reason(self) -> str:

@@ -1,48 +1,102 @@
-"""The on-disk cache: its directory, keys and atomic writes. Failures to write are silently ignored."""
+"""The on-disk cache, whose entries are keyed by the question that they answer. Failures to write are ignored."""
 
 from __future__ import annotations
 
 import functools
+import json
 import os
 import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from quorate.host.digest import digest
+from quorate.host.question import question_digest
 
 NO_CACHE_DIR = Path(os.devnull) / "quorate"
 """A directory that can be neither created nor read, which disables the cache."""
+_CHECKSUM_LENGTH = len(digest(b""))
 
 
-def source_digest(*folders: str) -> str:
-    """Hash the checker's source in these folders, so that entries from other versions are never reused."""
-    return digest("".join(map(_folder_digest, folders)))
+@dataclass(frozen=True)
+class CacheEntry:
+    """The file for the answer to one question. An entry whose `path` is None is always a miss."""
+
+    path: Path | None
+
+    def read(self) -> bytes | None:
+        """Return the stored answer, or None if it is missing or damaged."""
+        if self.path is None:
+            return None
+        try:
+            stored = self.path.read_bytes()
+        except OSError:
+            return None
+        content = stored[_CHECKSUM_LENGTH:]
+        return content if stored[:_CHECKSUM_LENGTH] == _checksum(self.path, content) else None
+
+    def write(self, content: bytes) -> None:
+        """Store an answer atomically, creating the folder if necessary."""
+        if self.path is None:
+            return
+        temporary = self.path.with_name(f"{self.path.stem[:16]}.{os.getpid()}.{threading.get_ident()}.part")
+        try:
+            self.path.parent.mkdir(parents=True, exist_ok=True)
+            temporary.write_bytes(_checksum(self.path, content) + content)
+            temporary.replace(self.path)
+        except OSError:
+            with suppress(OSError):
+                temporary.unlink(missing_ok=True)
+
+    def read_json(self) -> Any:
+        """Return the data that `write_json` stored, or None on a miss."""
+        content = self.read()
+        return None if content is None else json.loads(content)
+
+    def write_json(self, data: object) -> None:
+        self.write(json.dumps(data).encode())
+
+
+def cache_entry(folder: Path | None, kind: str, *question: object) -> CacheEntry:
+    """Return the entry for `question`, which must include everything but Quorate's source that the answer depends on.
+
+    `kind` names the type of answer, and is the file's suffix. A `folder` of None disables the cache.
+    """
+    if folder is None:
+        return CacheEntry(None)
+    return CacheEntry(folder / f"{question_digest(source_digest(), *question)}.{kind}")
+
+
+def _checksum(path: Path, content: bytes) -> bytes:
+    # The name is included, so that an intact answer under the name of another question is a miss too.
+    return digest(path.name.encode() + content).encode()
 
 
 @functools.cache
-def _folder_digest(folder: str) -> str:
-    """Hash a folder's Python files. The result is cached by size and mtime, as reading takes 5% of a short check."""
-    root = str(Path(__file__).parents[1] / folder)
-    files = sorted(_python_files(root))
-    assert files, folder
-    cache_file = default_cache_dir() / f"{digest(repr(files))}.source"
-    try:
-        return cache_file.read_text("utf-8")
-    except OSError:
-        result = digest(b"".join(Path(path).read_bytes() for path, _, _ in files))
-        write_cache_entry(cache_file, result.encode())
-        return result
+def source_digest() -> str:
+    """Hash the checker's source, so that entries from other versions are never reused."""
+    files = sorted(_python_files(str(Path(__file__).parents[1])))
+    # Reading the files takes a tenth of a short check, so their metadata stands in for them, as in git's index.
+    entry = CacheEntry(default_cache_dir() / f"{digest(repr(files))}.source")
+    stored = entry.read()
+    if stored is not None:
+        return stored.decode()
+    result = digest(b"\0".join(Path(path).read_bytes() for path, _ in files))
+    entry.write(result.encode())
+    return result
 
 
-def _python_files(folder: str) -> Iterator[tuple[str, int, int]]:
-    """Yield (path, size, modification time) for each Python file under a folder."""
+def _python_files(folder: str) -> Iterator[tuple[str, tuple[int, ...]]]:
+    """Yield the path of each Python file under a folder, with metadata that changes whenever the file does."""
     with os.scandir(folder) as entries:
         for entry in entries:
             if entry.name.endswith(".py"):
                 status = entry.stat()
-                yield entry.path, status.st_size, status.st_mtime_ns
+                # Installers can preserve the modification time, but not the time of the last status change.
+                yield entry.path, (status.st_size, status.st_mtime_ns, status.st_ctime_ns)
             elif entry.name != "__pycache__" and entry.is_dir():
                 yield from _python_files(entry.path)
 
@@ -67,15 +121,3 @@ def _user_cache_dir() -> Path:
         return platformdirs.user_cache_path("quorate", appauthor=False)
     except (OSError, RuntimeError, ValueError):
         return NO_CACHE_DIR
-
-
-def write_cache_entry(path: Path, content: bytes) -> None:
-    """Write a file atomically, creating its folder if necessary and ignoring I/O errors."""
-    temporary = path.with_name(f"{path.stem[:16]}.{os.getpid()}.{threading.get_ident()}.part")
-    try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        temporary.write_bytes(content)
-        temporary.replace(path)
-    except OSError:
-        with suppress(OSError):
-            temporary.unlink(missing_ok=True)

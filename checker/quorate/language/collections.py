@@ -5,12 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from quorate.data.errors import ParameterError
-from quorate.language.declarations import Declaration, Resolver, as_declaration
+from quorate.language.declarations import MAX_SIZE, Declaration, Resolver, as_declaration
 from quorate.language.params import Expression
 from quorate.language.types import UNSET, BagType, MapType, SeqType, SetType, Type, version_types
-
-MAX_SIZE = 4096
-"""The limit on a map's keys, a collection's capacity, and the possible elements of a set without a capacity."""
 
 
 class Map(Declaration):
@@ -30,7 +27,7 @@ class Map(Declaration):
             hint = "use a Set of records with a version field"
             msg = f"the map {self.name or ''} cannot have the unbounded key type {key.describe()}"
             raise ParameterError(msg, hint=hint)
-        if key.cardinality > MAX_SIZE:
+        if key.cardinality > resolver.max_size:
             msg = f"the map {self.name or ''} has {key.cardinality} keys: at most {MAX_SIZE} are allowed"
             raise ParameterError(msg)
         return MapType(key, value)
@@ -57,15 +54,15 @@ class Set(Declaration):
 
     def resolve(self, resolver: Resolver) -> Type:
         capacity = None if self.capacity is None else resolver.capacity(self.capacity, "the capacity of a Set")
-        return set_type(resolver.type(self.element), capacity, self.name)
+        return set_type(resolver.type(self.element), capacity, self.name, resolver.max_size)
 
 
-def set_type(element: Type, capacity: int | None, name: str | None) -> SetType:
+def set_type(element: Type, capacity: int | None, name: str | None, max_size: int = MAX_SIZE) -> SetType:
     """Build a set type. Raise ParameterError if the element type is unordered or the set is too large."""
     require_ordered(element, f"an element of the set {name or ''}")
-    if capacity is not None and not 0 <= capacity <= MAX_SIZE:
+    if capacity is not None and not 0 <= capacity <= max_size:
         raise ParameterError(f"the set {name or ''} has capacity={capacity}: it must be 0..{MAX_SIZE}")
-    if capacity is None and element.cardinality > MAX_SIZE:
+    if capacity is None and element.cardinality > max_size:
         msg = f"the set {name or ''} has {element.cardinality} possible elements, too many to store as a bit set"
         hint = "give it capacity=…, the largest number of elements it ever holds"
         raise ParameterError(msg, hint=hint)
@@ -83,7 +80,7 @@ class Seq(Declaration):
 
     def resolve(self, resolver: Resolver) -> Type:
         length = resolver.resolve_int(self.max_len, "the length of a Seq")
-        if not 0 <= length <= MAX_SIZE:
+        if not 0 <= length <= resolver.max_size:
             raise ParameterError(f"the sequence {self.name or ''} has max_len={length}: it must be 0..{MAX_SIZE}")
         return SeqType(resolver.type(self.element), length)
 
@@ -105,13 +102,13 @@ class Bag(Declaration):
 
     def resolve(self, resolver: Resolver) -> Type:
         capacity = resolver.capacity(self.capacity, "the capacity of a Bag")
-        return bag_type(resolver.type(self.element), capacity, self.name)
+        return bag_type(resolver.type(self.element), capacity, self.name, resolver.max_size)
 
 
-def bag_type(element: Type, capacity: int, name: str | None) -> BagType:
+def bag_type(element: Type, capacity: int, name: str | None, max_size: int = MAX_SIZE) -> BagType:
     """Build a bag type. Raise ParameterError if the element type is unordered or the capacity is out of range."""
     require_ordered(element, f"an element of the bag {name or ''}")
-    if not 0 <= capacity <= MAX_SIZE:
+    if not 0 <= capacity <= max_size:
         raise ParameterError(f"the bag {name or ''} has capacity={capacity}: it must be 0..{MAX_SIZE}")
     return BagType(element, capacity)
 

@@ -32,12 +32,17 @@ from quorate.language.types import (
     check_field_names,
 )
 
+MAX_SIZE = 4096
+"""The limit on a map's keys, a collection's capacity, and the possible elements of a set without a capacity."""
+
 
 class Resolver:
     """A memoizing translator from declarations to concrete types, for fixed parameter values."""
 
     is_concrete = True
     """False if some parameters are symbolic, so that values of the resolved types cannot be constructed."""
+    max_nodes = 64
+    max_size = MAX_SIZE
 
     def __init__(self, values: Mapping[str, Constant], growth: int = 1) -> None:
         """Bind the parameter `values`. Capacities written as integer literals are multiplied by `growth`."""
@@ -215,8 +220,8 @@ class Node(Declaration):
 
     def resolve(self, resolver: Resolver) -> Type:
         n = resolver.resolve_int(self.n, "the size of a Node type")
-        if not 1 <= n <= 64:
-            raise ParameterError(f"{self.name or 'a Node type'} has {n} nodes: it must be 1..64")
+        if not 1 <= n <= resolver.max_nodes:
+            raise ParameterError(f"{self.name or 'a Node type'} has {n} nodes: it must be 1..{resolver.max_nodes}")
         return NodeType(n, symmetric=self.symmetric, prefix=self.prefix or (self.name or "n")[0].lower())
 
     def __call__(self, *_: Any) -> Any:

@@ -16,8 +16,9 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.language.collections import MAX_SIZE, Map, set_type
+from quorate.language.collections import Map, set_type
 from quorate.language.declarations import (
+    MAX_SIZE,
     Bool,
     Declaration,
     Option,

@@ -196,7 +196,7 @@ class Model:
         put(self, "actions", self._resolve_actions(resolver))
         put(self, "actions", tuple(disambiguate_ranges(self, entry, Model._compiles) for entry in self.actions))
         self._guards.clear()
-        if any(prop.each for prop in type(self).model_properties()):
+        if resolver.is_concrete and any(prop.each for prop in type(self).model_properties()):
             put(self, "model_properties", functools.partial(self._instantiate_properties, resolver))
 
     parameters_in_use: Mapping[str, Constant]

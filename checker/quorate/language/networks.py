@@ -67,11 +67,14 @@ class Network(Declaration):
         union = UnionType(messages)
         contents: Type
         if form == "set":
-            contents = set_type(union, capacity, self.name)
+            contents = set_type(union, capacity, self.name, resolver.max_size)
         else:
             # `__init__` rejects a bag or FIFO network without a capacity.
             assert capacity is not None
-            contents = bag_type(union, capacity, self.name) if form == "bag" else _fifo_type(messages, union, capacity)
+            if form == "bag":
+                contents = bag_type(union, capacity, self.name, resolver.max_size)
+            else:
+                contents = _fifo_type(messages, union, capacity)
         return NetworkType(messages, form, contents, loss=self.loss and form != "set")
 
     def chosen_order(self, resolver: Resolver) -> str:

@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
-from quorate.codegen.kernel import codegen_digest
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.data.errors import QuorateError
 from quorate.host.memory import HUGE_PAGE, ReservedMemory, reservable_memory
@@ -240,12 +239,13 @@ def _reserve(words: int, capacity: int) -> tuple[int, ReservedMemory, ReservedMe
 def compile_visited_set(words: int, cache_dir: Path | None) -> CompiledModule:
     """Compile the visited set's functions for states of `words` words, or load them from the cache. All models of that
     width share the code, so it is always optimized."""
+    return compile_module(ModuleSource(_emit_module, words), cache_dir)
 
-    def emit() -> Module:
-        from quorate.search.visited_set_codegen import emit_visited_set
 
-        module = Module()
-        emit_visited_set(module, words)
-        return module
+def _emit_module(words: int) -> Module:
+    # Imported lazily because the code generator is needed only on a cache miss.
+    from quorate.search.visited_set_codegen import emit_visited_set
 
-    return compile_module(emit, f"{codegen_digest('search')}\nsearch {words}", cache_dir)
+    module = Module()
+    emit_visited_set(module, words)
+    return module

@@ -1,4 +1,4 @@
-"""Cache keys for solver results, computed without importing z3."""
+"""Cache entries for solver results, located without importing z3."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import functools
 import os
 from pathlib import Path
 
-from quorate.host.cache import source_digest
+from quorate.host.cache import CacheEntry, cache_entry
 
 
 @functools.cache
@@ -25,6 +25,6 @@ def z3_version() -> str:
     return str(z3.get_full_version())
 
 
-def solver_cache_key(*folders: str) -> str:
-    """Return a cache key that changes with the z3 version, the source in `folders` and the packages that it uses."""
-    return f"{z3_version()} {source_digest('compiler', 'data', 'smt', 'host', 'language', *folders)}"
+def solver_cache_entry(folder: Path | None, kind: str, *question: object) -> CacheEntry:
+    """Return the entry for this version of z3's answer. `question` holds all the data that the query is built from."""
+    return cache_entry(folder, kind, z3_version(), *question)

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
+from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.parameterized import (
     ConsecutionUnproved,
     LemmaUnproved,
@@ -86,6 +87,7 @@ def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
         "status": proof.status,
         "k": proof.k,
         "for_any": proof.for_any,
+        "scope": scope_to_data(proof.scope),
         "bounds": list(proof.bounds),
         "possible_failures": list(proof.possible_failures),
         "seconds": proof.seconds,
@@ -96,6 +98,14 @@ def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
             for item in proof.actions
         ],
         "reason": proof.reason or None,
+    }
+
+
+def scope_to_data(scope: ProofScope) -> dict[str, Any]:
+    return {
+        "free": [{"name": entry.name, "minimum": entry.minimum, "maximum": entry.maximum} for entry in scope.free],
+        "fixed": dict(scope.fixed),
+        "conditions": list(scope.conditions),
     }
 
 

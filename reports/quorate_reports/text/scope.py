@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 
 from quorate.data.errors import join_names
+from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult, ReducedSearch
 from quorate.data.verdict import Cut
 from quorate_reports.text.columns import text_width
+from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.properties import is_proved
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
@@ -80,11 +82,15 @@ def _format_proof_line(result: CheckResult) -> str:
     proofs = [prop.proof for prop in result.properties if prop.proof and is_proved(prop)]
     if not proofs:
         return ""
-    scope = "any number of nodes" if all(proof.for_any for proof in proofs) else "runs of any length"
+    # Every proof covers the instance that was searched.
+    scopes = {proof.scope for proof in proofs}
+    scope = format_full_scope(scopes.pop() if len(scopes) == 1 else ProofScope())
     # A fixed-size proof shares the bounds of the search, which are reported on a separate line.
-    conditions = dict.fromkeys(bound for proof in proofs if proof.for_any or not result.cuts for bound in proof.bounds)
+    conditions = dict.fromkeys(
+        bound for proof in proofs if proof.scope.free or not result.cuts for bound in proof.bounds
+    )
     suffix = f" (bounds: {printable(join_names(list(conditions)))})" if conditions else ""
-    return f"Proved: by induction with z3, for {scope}{format_assumptions(proofs)}{suffix}"
+    return f"Proved: by induction with z3, {scope}{format_assumptions(proofs)}{suffix}"
 
 
 def _format_bounds_line(result: CheckResult, width: int) -> str:

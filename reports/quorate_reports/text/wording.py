@@ -23,6 +23,7 @@ from quorate.data.verdict import (
     Violated,
 )
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN
+from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_call, format_parameters, printable
 
 WITNESS_KINDS = ("reachable", "run")
@@ -108,8 +109,10 @@ def format_z3_result(proof: Proof) -> str:
 
 def _z3_status(proof: Proof) -> str:
     match proof.status:
-        case "inductive" | "trivial" if proof.for_any:
+        case "inductive" | "trivial" if proof.scope.is_any_size:
             return "proved for any size"
+        case "inductive" | "trivial" if proof.scope.free:
+            return f"proved {format_full_scope(proof.scope)}"
         case "inductive" if proof.lemmas:
             return f"{proof_label(proof)}, {pluralize(len(proof.lemmas), 'lemma')}"
         case "trivial":

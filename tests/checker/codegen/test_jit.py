@@ -5,16 +5,17 @@ import gc
 import os
 import signal
 import threading
-from functools import partial
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from quorate.codegen.llvm import backend
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.jit import NO_OPTIMIZE, CompiledModule, compile_module, load_cached
+from quorate.codegen.llvm.jit import NO_OPTIMIZE, CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Module, bool_constant, i64
 from quorate.data.errors import InternalError
+from quorate.host.question import UndescribableError
 
 I = ctypes.c_int64  # noqa: E741
 
@@ -43,7 +44,7 @@ def call(compiled: CompiledModule, argument: int) -> int:
 
 
 def test_loops_regions_and_early_returns() -> None:
-    compiled = compile_module(sum_below, "", None)
+    compiled = compile_module(ModuleSource(sum_below), None)
     assert [call(compiled, n) for n in (0, 1, 5, 100, 101)] == [0, 0, 6, sum(range(0, 100, 2)), -1]
 
 
@@ -61,7 +62,7 @@ def test_while_loop_with_break_and_if_else() -> None:
                 value.set(b.lshr(value.get(), i64(1)))
         steps.add(i64(1))
     b.ret(steps.get())
-    compiled = compile_module(lambda: module, "", None)
+    compiled = compile_module(ModuleSource(lambda: module), None)
     assert [call(compiled, n) for n in (1, 2, 27, 0)] == [0, 1, 111, 200]
 
 
@@ -77,7 +78,7 @@ def test_unreachable_code_after_a_return_has_no_effect() -> None:
         with other:
             b.ret(n)
     b.finish()
-    compiled = compile_module(lambda: module, "", None)
+    compiled = compile_module(ModuleSource(lambda: module), None)
     assert [call(compiled, n) for n in (-7, 0, 9)] == [-1, 0, 9]
 
 
@@ -92,7 +93,7 @@ def test_memory_and_bit_counts() -> None:
     b.ret_void()
     values = [1, 12, 2**63, 2**64 - 1]
     array = (ctypes.c_uint64 * 4)(*values)
-    compile_module(lambda: module, "", None).function("f", None, [ctypes.c_void_p, I])(array, 4)
+    compile_module(ModuleSource(lambda: module), None).function("f", None, [ctypes.c_void_p, I])(array, 4)
     assert list(array) == [v.bit_count() * 256 + (v & -v).bit_length() - 1 for v in values]
 
 
@@ -103,7 +104,7 @@ def test_calls_into_the_c_library_are_linked() -> None:
     with b.for_range(0, n) as i:
         b.store_at(array, i, i64(0))
     b.ret_void()
-    compiled = compile_module(lambda: module, "", None)
+    compiled = compile_module(ModuleSource(lambda: module), None)
     assert b"memset" in compiled.object_code or b"bzero" in compiled.object_code
     array = (ctypes.c_uint64 * 1000)(*range(1000))
     compiled.function("f", None, [ctypes.c_void_p, I])(array, 999)
@@ -112,45 +113,67 @@ def test_calls_into_the_c_library_are_linked() -> None:
 
 def test_an_invalid_module_is_an_internal_error() -> None:
     with pytest.raises(InternalError):
-        compile_module(lambda: "define i64 @f() { ret i32 0 }", "", None)
+        compile_module(ModuleSource(lambda: "define i64 @f() { ret i32 0 }"), None)
 
 
 def test_an_unknown_function_is_an_internal_error() -> None:
     with pytest.raises(InternalError):
-        compile_module(sum_below, "", None).function("g", I, [I])
+        compile_module(ModuleSource(sum_below), None).function("g", I, [I])
 
 
 def test_a_callable_outlives_its_module() -> None:
-    function = compile_module(sum_below, "", None).function("f", I, [I])
+    function = compile_module(ModuleSource(sum_below), None).function("f", I, [I])
     assert function(5) == 6
 
 
-def test_cached_code_is_found_by_its_key_only(tmp_path: Path) -> None:
-    assert load_cached("one", tmp_path) is None
-    compile_module(lambda: sum_below(1000), "one", tmp_path)
-    cached = load_cached("one", tmp_path)
-    assert cached is not None
-    assert call(cached, 5) == 1006
-    assert load_cached("two", tmp_path) is None
-    assert load_cached("one", None) is None
+def sum_source(extra: int) -> ModuleSource:
+    return ModuleSource(str, str(sum_below(extra)))
+
+
+SUM = sum_source(0)
+
+
+def is_cached(source: ModuleSource, folder: Path | None) -> bool:
+    """Return True if the module loads without being compiled."""
+    with patch.object(backend, "object_code", side_effect=LookupError):
+        try:
+            compile_module(source, folder)
+        except LookupError:
+            return False
+    return True
+
+
+def test_cached_code_is_found_by_its_arguments_only(tmp_path: Path) -> None:
+    assert not is_cached(sum_source(1000), tmp_path)
+    compile_module(sum_source(1000), tmp_path)
+    assert is_cached(sum_source(1000), tmp_path)
+    assert call(compile_module(sum_source(1000), tmp_path), 5) == 1006
+    assert not is_cached(sum_source(2000), tmp_path)
+    assert not is_cached(sum_source(1000), None)
+
+
+def test_an_emitter_with_hidden_inputs_cannot_be_cached(tmp_path: Path) -> None:
+    extra = 1000
+    with pytest.raises(UndescribableError):
+        compile_module(ModuleSource(lambda: sum_below(extra)), tmp_path)
 
 
 @pytest.mark.parametrize("part", backend.CompileTarget._fields)
 def test_code_for_another_target_is_not_loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, part: str) -> None:
     """Regression: a cache shared with an emulated CPU caused SIGILL, because its key came from /proc/cpuinfo."""
-    compile_module(sum_below, "one", tmp_path)
+    compile_module(SUM, tmp_path)
     other = backend.host_target()._replace(**{part: "other"})
     monkeypatch.setattr(backend, "host_target", lambda: other)
-    assert load_cached("one", tmp_path) is None
+    assert not is_cached(SUM, tmp_path)
 
 
 def test_skipping_the_optimizer_does_not_poison_the_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    unoptimized = compile_module(sum_below, "", None, quick=True).object_code
+    unoptimized = compile_module(ModuleSource(sum_below), None, quick=True).object_code
     monkeypatch.setenv(NO_OPTIMIZE, "1")
-    compiled = compile_module(sum_below, "one", tmp_path)
+    compiled = compile_module(SUM, tmp_path)
     assert (compiled.object_code, compiled.quick, call(compiled, 5)) == (unoptimized, False, 6)
     monkeypatch.delenv(NO_OPTIMIZE)
-    assert compile_module(sum_below, "one", tmp_path).object_code != unoptimized
+    assert compile_module(SUM, tmp_path).object_code != unoptimized
 
 
 def test_function_with_a_multi_page_stack_frame_runs() -> None:
@@ -162,17 +185,17 @@ def test_function_with_a_multi_page_stack_frame_runs() -> None:
         %value = load volatile i64, ptr %cell
         ret i64 %value
     }"""
-    assert call(compile_module(lambda: text, "", None), 7) == 7
+    assert call(compile_module(ModuleSource(lambda: text), None), 7) == 7
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
-    compiled, stop = compile_module(sum_below, "", None), threading.Event()
+    compiled, stop = compile_module(ModuleSource(sum_below), None), threading.Event()
 
     def keep_compiling() -> None:
         while not stop.wait(0.001):
-            compile_module(sum_below, "", None)
+            compile_module(ModuleSource(sum_below), None)
 
     thread = threading.Thread(target=keep_compiling)
     thread.start()
@@ -193,31 +216,26 @@ def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
     assert statuses == [6] * 5
 
 
-def test_the_cache_is_used_instead_of_compiling(tmp_path: Path) -> None:
-    compile_module(lambda: sum_below(1000), "one", tmp_path)
-    assert call(compile_module(lambda: "this is no LLVM text", "one", tmp_path), 5) == 1006
-
-
 @pytest.mark.parametrize("damage", ["empty", "shortened", "flipped", "foreign"])
 def test_corrupt_cache_entry_is_recompiled_and_replaced(tmp_path: Path, damage: str) -> None:
-    compile_module(sum_below, "one", tmp_path)
+    compile_module(SUM, tmp_path)
     (entry,) = tmp_path.iterdir()
     intact = entry.read_bytes()
     middle = len(intact) // 2
     flipped = intact[:middle] + bytes([intact[middle] ^ 1]) + intact[middle + 1 :]
     entry.write_bytes({"empty": b"", "shortened": intact[:-1], "flipped": flipped, "foreign": b"x" * 500}[damage])
-    assert load_cached("one", tmp_path) is None
-    assert call(compile_module(sum_below, "one", tmp_path), 5) == 6
-    assert load_cached("one", tmp_path) is not None
+    assert not is_cached(SUM, tmp_path)
+    assert call(compile_module(SUM, tmp_path), 5) == 6
+    assert is_cached(SUM, tmp_path)
 
 
 def test_unwritable_cache_is_ignored(tmp_path: Path) -> None:
     """A file in place of the cache directory makes writes fail even for root."""
     blocked = tmp_path / "file"
     blocked.write_text("")
-    assert call(compile_module(sum_below, "one", blocked), 5) == 6
-    assert call(compile_module(sum_below, "one", blocked / "below"), 5) == 6
-    assert load_cached("one", blocked) is None
+    assert call(compile_module(SUM, blocked), 5) == 6
+    assert call(compile_module(SUM, blocked / "below"), 5) == 6
+    assert not is_cached(SUM, blocked)
 
 
 def test_full_disk_leaves_no_partial_cache_entry(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -225,7 +243,7 @@ def test_full_disk_leaves_no_partial_cache_entry(tmp_path: Path, monkeypatch: py
         raise OSError(28, "No space left on device")
 
     monkeypatch.setattr(Path, "replace", full)
-    assert call(compile_module(sum_below, "one", tmp_path), 5) == 6
+    assert call(compile_module(SUM, tmp_path), 5) == 6
     assert list(tmp_path.iterdir()) == []
 
 
@@ -235,7 +253,7 @@ def test_concurrent_threads_share_one_cache(tmp_path: Path) -> None:
     def work(number: int) -> None:
         results[number] = []
         for extra in range(4):
-            compiled = compile_module(partial(sum_below, extra), f"shared {extra}", tmp_path)
+            compiled = compile_module(sum_source(extra), tmp_path)
             results[number].append(call(compiled, 5))
 
     threads = [threading.Thread(target=work, args=(number,)) for number in range(4)]
@@ -250,7 +268,7 @@ def test_concurrent_threads_share_one_cache(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_compiled_code_in_a_reference_cycle_is_freed_safely() -> None:
     """Regression: finalizers ran in arbitrary order, so an engine outlived its LLVM context and crashed."""
-    compiled = compile_module(sum_below, "", None)
+    compiled = compile_module(ModuleSource(sum_below), None)
     for _ in range(50):
         holder: dict[str, object] = {"code": CompiledModule(compiled.object_code)}
         holder["self"] = holder

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from quorate.analyses.prove.parameterized.symbolic_parameters import parameterize_model
+from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
 from quorate.compiler.diagnostics import ENTRIES
 from quorate.compiler.lint import lint
 from quorate.data.errors import LoadError

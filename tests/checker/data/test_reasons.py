@@ -5,9 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.prove.proof_cache import CachedProofs, read_proofs, write_proofs
+from quorate.analyses.prove.proof_cache import CachedProofs, ProofCache
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.unproved import QueryTimedOut, SolverGaveUp
 from quorate.data.verdict import Preservation, Proof
+from quorate_models.lock_server import LockServer
 
 REASONS = "checker/quorate/data/reasons"
 
@@ -53,5 +55,6 @@ def test_reason_round_trips_through_the_proof_cache(tmp_path):
     """The cache stores JSON, so the reason's class has to be restored on reading."""
     parts = (Preservation("vote", "unknown", 1.0, SolverGaveUp("incomplete")), Preservation("lose", "preserved", 0.5))
     proof = Proof("unknown", why=QueryTimedOut(), actions=parts)
-    write_proofs(tmp_path / "proofs", CachedProofs({"safe": proof}))
-    assert read_proofs(tmp_path / "proofs").proofs == {"safe": proof}
+    cache = ProofCache(ModelBuild(LockServer, tmp_path), ())
+    cache.write(CachedProofs({"safe": proof}))
+    assert cache.read().proofs == {"safe": proof}

@@ -6,11 +6,10 @@ import os
 import random
 import threading
 from collections.abc import Iterable, Sequence
-from functools import partial
 
 import pytest
 
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.property_memo import hash_multiplier
 from quorate.data.errors import QuorateError
@@ -30,7 +29,7 @@ def search_code() -> dict[int, CompiledModule]:
     for words in (1, 2, 3, 8):
         module = Module()
         emit_visited_set(module, words)
-        compiled[words] = compile_module(partial(str, module), "", None)
+        compiled[words] = compile_module(ModuleSource(str, module), None)
     return compiled
 
 

@@ -3,9 +3,10 @@
 import pytest
 
 from quorate import Map, Model, Node, Option, action, invariant, require
-from quorate.analyses.prove.proof_cache import cache_proofs
+from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.symmetry import SymmetryBreak
+from quorate.host import cache
 from quorate.host.deadline import Deadline
 from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
 from quorate.smt import cache_key
@@ -33,18 +34,18 @@ def kept(folder):
     system = build.system(build.model.model_properties())
     part, node = system.actions[0], build.model.types["N"]
     recheck_asymmetries(system, folder, {node: {part: SymmetryBreak(part.name, "N", "ends early")}}, Deadline())
-    cache_proofs(build, {})
+    ProofCache(build, Queue.model_properties()).add({})
     names = {entry.name for entry in folder.iterdir()}
     assert len({name.partition(".")[2] for name in names}) == 2
     return names
 
 
-@pytest.mark.parametrize("changed", ["z3_version", "source_digest"])
-def test_cache_key_changes_with_z3_version_or_source_digest(changed, tmp_path, monkeypatch):
+@pytest.mark.parametrize(("module", "changed"), [(cache_key, "z3_version"), (cache, "source_digest")])
+def test_cache_key_changes_with_z3_version_or_source_digest(module, changed, tmp_path, monkeypatch):
     """Regression test: a proof cached by one z3 version was reused with another."""
     before = kept(tmp_path)
     assert kept(tmp_path) == before
-    monkeypatch.setattr(cache_key, changed, lambda *_: "another")
+    monkeypatch.setattr(module, changed, lambda *_: "another")
     assert len(kept(tmp_path) - before) == len(before)
 
 

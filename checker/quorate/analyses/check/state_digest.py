@@ -11,12 +11,11 @@ import ctypes
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS, codegen_digest
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import I64, POINTER, Module, i64
 from quorate.codegen.packing.layout import state_layout
-from quorate.host.digest import digest
 from quorate.language.types import Type
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.signatures_codegen import SignatureEmitter
@@ -30,16 +29,16 @@ def digest_states(
 ) -> str:
     """Return a non-cryptographic digest, as 16 hex digits, of the `count` packed states at `address`. Under symmetry
     reduction, `sizes` is a u64 array with each state's orbit size."""
-    key = digest(f"digest\n{codegen_digest('search', 'analyses/check')}\n{variables!r}")
-
-    def emit() -> Module:
-        module = Module()
-        _emit_digest(module, variables)
-        return module
-
-    code = compile_module(emit, key, cache_dir, quick=count < MIN_STATES_TO_OPTIMIZE, unroll=False)
+    source = ModuleSource(_emit_module, variables)
+    code = compile_module(source, cache_dir, quick=count < MIN_STATES_TO_OPTIMIZE, unroll=False)
     total = code.function("digest", ctypes.c_uint64, [ADDRESS, ctypes.c_int64, ADDRESS])(address, count, sizes)
     return f"{total:016x}"
+
+
+def _emit_module(variables: tuple[tuple[str, Type], ...]) -> Module:
+    module = Module()
+    _emit_digest(module, variables)
+    return module
 
 
 def _emit_digest(module: Module, variables: tuple[tuple[str, Type], ...]) -> None:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import ctypes
 import functools
-import hashlib
 import struct
 from dataclasses import replace
 from pathlib import Path
@@ -18,9 +17,9 @@ from typing import TypeAlias
 from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.entry_points import ActionEmitter
 from quorate.codegen.fan_out import max_fan_out
-from quorate.codegen.kernel import ADDRESS, MAX_FAN_OUT, codegen_digest
+from quorate.codegen.kernel import ADDRESS, MAX_FAN_OUT
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import POINTER, Module, Value, i64
 from quorate.codegen.packing.access import PackedRef, state_var_ref
@@ -96,6 +95,15 @@ def argument_types(action: ir.ActionIR) -> tuple[tuple[str, Type], ...]:
     return tuple((choice.name, choice.domain.type) for choice in action.choices)
 
 
+def _emit_module(system: ir.System) -> Module:
+    layout = state_layout(system.variables)
+    module = Module()
+    for index in range(len(system.actions)):
+        MatchingStepEmitter(module, system, layout, index).emit_function()
+    emit_module_init(module)
+    return module
+
+
 class MatchingStepKernel:
     """The compiled functions that find each action's steps matching an observed event, and their buffers."""
 
@@ -109,16 +117,7 @@ class MatchingStepKernel:
         capacity = max(map(max_fan_out, self.actions), default=1)
         if capacity > MAX_FAN_OUT:
             raise LoadError(f"an action has too many argument combinations: {capacity:,}")
-
-        def emit_module() -> Module:
-            module = Module()
-            for index in range(len(stripped.actions)):
-                MatchingStepEmitter(module, stripped, self.layout, index).emit_function()
-            emit_module_init(module)
-            return module
-
-        key = hashlib.sha256(f"follow\n{codegen_digest('analyses/conformance')}\n{stripped!r}".encode()).hexdigest()
-        self._compile = functools.partial(compile_module, emit_module, key, cache_dir)
+        self._compile = functools.partial(compile_module, ModuleSource(_emit_module, stripped), cache_dir)
         self._bind_functions(self._compile(quick=True))
         self.argument_types = list(map(argument_types, self.actions))
         self.arguments = list(map(state_layout, self.argument_types))

@@ -16,8 +16,7 @@ import numpy.typing as npt
 from quorate.analyses.disk_search.delta_compression_codegen import emit_page_codec, max_encoded_bytes
 from quorate.analyses.disk_search.disjointness_filter_codegen import MAX_PROFILES, PROFILE_SLOTS, emit_profile_hash
 from quorate.analyses.disk_search.sorted_arrays_codegen import RADIX_BITS, emit_sorted_array_ops
-from quorate.codegen.kernel import codegen_digest
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.search.visited_set import compile_visited_set
 
@@ -141,12 +140,12 @@ def state_at(states: StateArray, position: int) -> PackedState:
 @functools.cache
 def compile_array_ops(words: int, cache_dir: Path | None) -> CompiledModule:
     """Compile the array functions for states of `words` words, or load them from the cache."""
+    return compile_module(ModuleSource(_emit_module, words), cache_dir)
 
-    def emit() -> Module:
-        module = Module()
-        emit_sorted_array_ops(module, words)
-        emit_page_codec(module, words)
-        emit_profile_hash(module, words)
-        return module
 
-    return compile_module(emit, f"{codegen_digest('search', 'analyses/disk_search')}\nsorted states {words}", cache_dir)
+def _emit_module(words: int) -> Module:
+    module = Module()
+    emit_sorted_array_ops(module, words)
+    emit_page_codec(module, words)
+    emit_profile_hash(module, words)
+    return module

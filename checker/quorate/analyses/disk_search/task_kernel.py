@@ -17,7 +17,7 @@ import quorate.host.cache
 from quorate.analyses.disk_search.disjointness_filter import StateProfiler
 from quorate.analyses.disk_search.kernel_serialization import pickle_portably
 from quorate.analyses.disk_search.sorted_arrays import ArrayOps, StateArray
-from quorate.codegen.kernel import CODEGEN_PACKAGES, Kernel, build_kernel
+from quorate.codegen.kernel import Kernel, build_kernel
 from quorate.codegen.kernel_abi import Job
 from quorate.compiler import ir
 from quorate.data.errors import UsageError
@@ -77,7 +77,7 @@ class TaskEngine:
 
 def code_digest() -> str:
     """Return a digest of the Quorate sources that must be identical on all workers of a search."""
-    return quorate.host.cache.source_digest(*CODEGEN_PACKAGES, "search", "analyses/disk_search")
+    return quorate.host.cache.source_digest()
 
 
 def write_model_file(folder: Path, system: ir.System) -> str:

@@ -1,4 +1,4 @@
-"""The assumptions of a proof: the bounds that it depends on and the step failures that it does not rule out."""
+"""The assumptions of a proof: its scope, the bounds that it depends on and the failures that it does not rule out."""
 
 from __future__ import annotations
 
@@ -9,12 +9,13 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.prove.proof_cache import PROVED_STATUSES
+from quorate.analyses.prove.parameterized.parametric_model import declared_parameters
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
+from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
-from quorate.data.verdict import Proof
+from quorate.data.verdict import PROVED_STATUSES, Proof
 from quorate.language.declarations import Node
 from quorate.language.model import Model
 from quorate.language.params import BinaryExpression, Param
@@ -23,10 +24,11 @@ from quorate.smt.statements import SymbolicStep
 
 @dataclass(frozen=True)
 class ProofAssumptions:
-    """The bounds and possible step failures shared by all proofs from one induction."""
+    """The bounds, possible step failures and scope shared by all proofs from one induction."""
 
     bounds: tuple[ProofBound, ...] = ()
     failures: tuple[PossibleFailure, ...] = ()
+    scope: ProofScope = dataclasses.field(default_factory=ProofScope)
 
     def annotate(self, proof: Proof) -> Proof:
         """Return the proof with these assumptions recorded, if it succeeded."""
@@ -34,7 +36,13 @@ class ProofAssumptions:
             return proof
         bounds = dict.fromkeys(bound.condition for bound in self.bounds if not bound.lifted_by)
         kinds = dict.fromkeys(failure.kind for failure in self.failures)
-        return dataclasses.replace(proof, bounds=tuple(bounds), possible_failures=tuple(kinds))
+        return dataclasses.replace(
+            proof,
+            bounds=tuple(bounds),
+            possible_failures=tuple(kinds),
+            scope=self.scope,
+            for_any=proof.for_any and not self.scope.is_restricted,
+        )
 
     def annotate_all(self, results: Iterable[PropertyResult]) -> tuple[PropertyResult, ...]:
         """Return the results with these assumptions recorded in their proofs."""
@@ -47,6 +55,7 @@ class ProofAssumptions:
         return ProofAssumptions(
             tuple(bound for bound in bounds if not bound.lifted_by or (bound.condition, bound.span) not in restricting),
             tuple(dict.fromkeys((*self.failures, *other.failures))),
+            self.scope if self.scope.free else other.scope,
         )
 
 
@@ -54,7 +63,20 @@ def unchecked_assumptions(model: Model, system: ir.System, steps: Iterable[Symbo
     """Return the assumptions of a fixed-size proof that did not try to rule out step failures."""
     sites = ((step.action.name, system.sites[site]) for step in steps for site, _ in step.faults)
     failures = tuple(PossibleFailure(action, site.kind, site.span) for action, site in sites)
-    return ProofAssumptions(proof_bounds(model, system), failures)
+    return ProofAssumptions(proof_bounds(model, system), failures, instance_scope(model))
+
+
+def instance_scope(model: Model) -> ProofScope:
+    """Return the scope of a proof at the model's own parameter values."""
+    values = {name: param.resolve(model.parameters_in_use) for name, param in declared_parameters(model).items()}
+    return ProofScope(fixed=tuple((name, value) for name, value in values.items() if type(value) is int))
+
+
+def possible_failure(system: ir.System, action: str, site: int | None) -> PossibleFailure:
+    """Describe a failure of `action` at one of the system's sites, or at an unknown place if `site` is None."""
+    if site is None:
+        return PossibleFailure(action, "unknown")
+    return PossibleFailure(action, system.sites[site].kind, system.sites[site].span)
 
 
 def constraint_clauses(system: ir.System) -> list[ir.PropertyIR]:

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from quorate.analyses.prove.proof_cache import PROVED_STATUSES, proof_cache_path, read_proofs, write_proofs
+from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
 from quorate.data.reasons.unproved import (
@@ -18,7 +18,7 @@ from quorate.data.reasons.unproved import (
     SolverDied,
 )
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
-from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
+from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.processes import ChildProcess, is_readable, lower_priority, start_child
 from quorate.language.loading.property_selection import non_temporal_properties, usable_lemmas
 from quorate.language.model import Model
@@ -48,8 +48,8 @@ class BackgroundProver:
         self._process: ChildProcess | None = None
         self._pipe: Connection | None = None
         self._crashed = False
-        self._cache_path = proof_cache_path(build, properties)
-        self._cached = read_proofs(self._cache_path)
+        self._cache = ProofCache(build, properties)
+        self._cached = self._cache.read()
         self._unsettled = [prop.name for prop in self.goals if self._cached.may_need_more_time(prop.name)]
 
     def start(self) -> None:
@@ -75,8 +75,7 @@ class BackgroundProver:
                 self._receive_proofs(timeout)
             finally:
                 self.close()
-            if self._cache_path is not None:
-                write_proofs(self._cache_path, self._cached)
+            self._cache.write(self._cached)
         error = self._cached.refused
         unanswered = SolverDied() if self._crashed else BackgroundProofTimedOut()
         unknown = Proof("unknown", why=unanswered if error is None else NotEncodable(error))
@@ -172,7 +171,7 @@ def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model
 
 def _discharge_assumptions(proof: Proof, *, was_pruned: bool) -> Proof:
     """Drop the assumptions of a fixed-size proof that an exhaustive search has confirmed."""
-    if proof.for_any:
+    if proof.scope.free:
         return proof
     return dataclasses.replace(proof, bounds=proof.bounds if was_pruned else (), possible_failures=())
 

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from quorate.analyses.prove.reachability import ReachableSet
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
@@ -16,6 +15,9 @@ from quorate.execution.participants import Participants
 from quorate.execution.state_estimation import find_step_between
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+
+if TYPE_CHECKING:
+    from quorate.analyses.prove.reachability import ReachableSet
 
 
 def replay_trace(model: Model, prop: Property, action: str | None, states: Sequence[Mapping[str, Any]]) -> Trace:

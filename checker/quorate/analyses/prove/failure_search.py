@@ -7,8 +7,8 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INCREASE, MAX_INSTANCE_STATES
-from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate.analyses.prove.lemmas.inference import LemmaInference
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
-from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
+from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.prove import prove, skipped_properties
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild, as_build

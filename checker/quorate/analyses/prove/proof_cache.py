@@ -1,28 +1,31 @@
-"""On-disk cache of proofs and inferred lemmas, so that later checks do not repeat solver queries."""
+"""On-disk cache of proofs and inferred lemmas, so that later checks do not repeat solver queries.
+
+A model instance has one entry, keyed by its IR. That IR does not determine the model at other sizes, so the entry
+claims nothing about them. The scope of a parameterized proof has a second entry, keyed by the parametric IR.
+"""
 
 from __future__ import annotations
 
 import dataclasses
 import itertools
-import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from pathlib import Path
+from dataclasses import dataclass, field, replace
 from typing import Any, get_args
 
+from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import LoadError
+from quorate.compiler.compile import compile_inits
+from quorate.data.errors import LoadError, ParameterError
+from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.results import FoundLemma
-from quorate.data.trace import StepData, Trace
-from quorate.data.verdict import Induction, Preservation, Proof
-from quorate.host.cache import write_cache_entry
-from quorate.host.digest import digest
+from quorate.data.verdict import PROVED_STATUSES, Induction, Preservation, Proof
+from quorate.host.cache import CacheEntry
+from quorate.host.question import UndescribableError, question_digest
 from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.properties.base import Property
-from quorate.smt.cache_key import solver_cache_key
+from quorate.smt.cache_key import solver_cache_entry
 
-PROVED_STATUSES = ("inductive", "trivial")
 MAX_KEY_INITIAL_STATES = 1_000
 REASON_CLASSES = {cls.__name__: cls for cls in get_args(InconclusiveReason)}
 """The classes that explain an unknown result, by name, for deserialization."""
@@ -43,86 +46,130 @@ class CachedProofs:
         return name not in self.proofs or self.proofs[name].status == "unknown"
 
 
-def cached_lemmas(build: ModelBuild) -> tuple[FoundLemma, ...]:
-    """Return the lemmas that an earlier run inferred for the model."""
-    return read_proofs(proof_cache_path(build, build.model.model_properties())).found
+class ProofCache:
+    """The cached proofs of some properties of one model instance."""
 
+    def __init__(self, build: ModelBuild, properties: Sequence[Property]) -> None:
+        self.build = build
+        self.properties = tuple(properties)
+        self.entry = self._instance_entry()
 
-def cache_proofs(build: ModelBuild, proofs: Mapping[str, Proof], lemmas: tuple[FoundLemma, ...] = ()) -> None:
-    """Add the successful proofs (by property name) and the inferred lemmas to the model's cache entry."""
-    path = proof_cache_path(build, build.model.model_properties())
-    if path is not None:
-        cached = read_proofs(path)
-        cached.proofs |= {name: proof for name, proof in proofs.items() if proof.status in PROVED_STATUSES}
-        cached.found = lemmas or cached.found
-        write_proofs(path, cached)
-
-
-def proof_cache_path(build: ModelBuild, properties: Sequence[Property]) -> Path | None:
-    """Return the cache file for proofs of `properties`, keyed by the IR, the initial states, the lemmas and `uses`.
-
-    Return None if there are too many initial states to hash, or if the model does not compile.
-    """
-    starts = list(itertools.islice(build.model.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
-    if len(starts) > MAX_KEY_INITIAL_STATES:
-        return None
-    states = [json.dumps(start.state.to_data()) for start in starts if start.state is not None]
-    try:
-        # Compiling in this order keeps the site numbers the same on every run.
-        system, lemmas = build.system(properties), build.system(usable_lemmas(build.model)).properties
-    except LoadError:
-        return None
-    uses = {prop.name: prop.used_names for prop in (*properties, *build.model.model_lemmas()) if prop.uses is not None}
-    key = digest(f"{solver_cache_key('execution', 'analyses/prove')}\n{system!r}\n{lemmas!r}\n{uses}\n{states}")
-    return build.cache_dir / f"{key}.proof.json"
-
-
-def write_proofs(path: Path, cached: CachedProofs) -> None:
-    proofs = {name: _proof_to_json(proof) for name, proof in cached.proofs.items()}
-    lemmas = [dataclasses.asdict(lemma) for lemma in cached.found]
-    write_cache_entry(path, json.dumps(vars(cached) | {"proofs": proofs, "found": lemmas}).encode())
-
-
-def read_proofs(path: Path | None) -> CachedProofs:
-    """Load a cache entry, or return an empty one if the file is missing or malformed."""
-    if path is None:
-        return CachedProofs()
-    try:
-        data = json.loads(path.read_text("utf-8"))
-        proofs = {name: _proof_from_json(proof) for name, proof in data["proofs"].items()}
+    def read(self) -> CachedProofs:
+        """Load the proofs, or return none if the entry is missing or damaged."""
+        data = self.entry.read_json()
+        if data is None:
+            return CachedProofs()
+        proofs = {name: self._proof_from_json(name, proof) for name, proof in data["proofs"].items()}
         lemmas = tuple(FoundLemma(**lemma) for lemma in data["found"])
-        return CachedProofs(proofs, data["waited"], data["refused"], lemmas)
-    except (OSError, ValueError, TypeError, KeyError, AttributeError):
-        return CachedProofs()
+        return CachedProofs(self._with_valid_scopes(proofs), data["waited"], data["refused"], lemmas)
+
+    def write(self, cached: CachedProofs) -> None:
+        proofs = {name: _proof_to_json(proof) for name, proof in cached.proofs.items()}
+        lemmas = [dataclasses.asdict(lemma) for lemma in cached.found]
+        self.entry.write_json(vars(cached) | {"proofs": proofs, "found": lemmas})
+
+    def add(self, proofs: Mapping[str, Proof], lemmas: tuple[FoundLemma, ...] = ()) -> None:
+        """Store the proofs that have just succeeded, by property name, and the lemmas that were inferred for them."""
+        proved = {name: proof for name, proof in proofs.items() if proof.status in PROVED_STATUSES}
+        for name, proof in proved.items():
+            self._scope_entry(name, proof).write(b"proved")
+        cached = self.read()
+        cached.proofs |= proved
+        cached.found = lemmas or cached.found
+        self.write(cached)
+
+    def _instance_entry(self) -> CacheEntry:
+        """Return the instance's entry, or none if the model does not compile or has too many initial states."""
+        build, model = self.build, self.build.model
+        starts = list(itertools.islice(model.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
+        if len(starts) > MAX_KEY_INITIAL_STATES:
+            return CacheEntry(None)
+        try:
+            # Compiling in this order keeps the site numbers the same on every run.
+            system = build.system(self.properties)
+            lemmas = build.system(usable_lemmas(model)).properties
+        except LoadError:
+            return CacheEntry(None)
+        uses = {
+            prop.name: prop.used_names for prop in (*self.properties, *model.model_lemmas()) if prop.uses is not None
+        }
+        states = [None if start.state is None else start.state.to_data() for start in starts]
+        # Declared types distinguish a FIFO network from a map. History decides which failures a proof may assume.
+        variables = [(kind, model._declared[name]._is_history) for name, kind in model.variables.items()]
+        question = (system, lemmas, uses, states, variables, model.parameter_values, _bound_texts(system))
+        return solver_cache_entry(build.cache_dir, "proof", *question)
+
+    def _scope_entry(self, name: str, proof: Proof) -> CacheEntry:
+        """Return the entry that exists if the current model's property was proved in the scope of `proof`."""
+        if not proof.scope.free:
+            return CacheEntry(None)
+        try:
+            question = self.build.cached(_parametric_question, proof.scope.names, self.properties)
+        except (LoadError, ParameterError, UndescribableError):
+            return CacheEntry(None)
+        claim = (name, proof.scope, proof.bounds, proof.possible_failures)
+        return solver_cache_entry(self.build.cache_dir, "scope", question, claim)
+
+    def _with_valid_scopes(self, proofs: Mapping[str, Proof]) -> dict[str, Proof]:
+        """Drop each parameterized proof whose model has changed at other sizes, so that it is proved again."""
+        return {
+            name: proof
+            for name, proof in proofs.items()
+            if not proof.scope.free or self._scope_entry(name, proof).read() is not None
+        }
+
+    def _proof_from_json(self, name: str, data: dict[str, Any]) -> Proof:
+        for record in (data, *data["actions"]):
+            if record["why"] is not None:
+                reason, fields = record["why"]
+                record["why"] = REASON_CLASSES[reason](**fields)
+        data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures")}
+        data["actions"] = tuple(Preservation(**action) for action in data["actions"])
+        data["scope"] = _scope_from_json(data["scope"])
+        data["cti"] = None if data["cti"] is None else self._replay_cti(name, data["cti"])
+        return Proof(**data)
+
+    def _replay_cti(self, name: str, data: dict[str, Any]) -> Induction:
+        """Rebuild a counterexample to induction from its states, since its explanation quotes the source."""
+        from quorate.analyses.prove.cti import replay_trace
+
+        prop = next(prop for prop in self.properties if prop.name == name)
+        trace = replay_trace(self.build.model, prop, data["action"], data["states"])
+        return Induction(name, data["action"], trace, None, tuple(data["contradicts"]))
+
+
+def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: tuple[Property, ...]) -> str:
+    """Return a digest of everything that determines the model's behavior at all values of the parameters `free`."""
+    from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
+
+    # Use a fresh build, because site numbers depend on what was compiled before.
+    parametric, resolver = parameterize_build(build, free)
+    model = parametric.model
+    system = parametric.system([prop for prop in properties if prop._is_provable])
+    inits = compile_inits(model)
+    variables = [(kind, model._declared[name].init) for name, kind in model.variables.items()]
+    return question_digest(system, inits, variables, resolver.conditions, _bound_texts(inits))
+
+
+def _bound_texts(system: ir.System) -> list[str | None]:
+    """Return the source text of each `within`, which a proof quotes as an assumption."""
+    return [site.span.text() for site in system.sites if site.kind == "within"]
 
 
 def _proof_to_json(proof: Proof) -> dict[str, Any]:
     """Convert a proof to JSON data, storing each reason as [class name, fields]."""
-    data = dataclasses.asdict(proof)
+    data = dataclasses.asdict(replace(proof, cti=None))
     reasons = [proof.why, *(action.why for action in proof.actions)]
     for record, reason in zip([data, *data["actions"]], reasons, strict=True):
         if reason is not None:
             record["why"] = [type(reason).__name__, record["why"]]
+    if proof.cti is not None:
+        states = [dict(step.state) for step in proof.cti.trace.steps]
+        data["cti"] = {"action": proof.cti.action, "states": states, "contradicts": proof.cti.contradicts}
     return data
 
 
-def _proof_from_json(data: dict[str, Any]) -> Proof:
-    for record in (data, *data["actions"]):
-        if record["why"] is not None:
-            name, fields = record["why"]
-            record["why"] = REASON_CLASSES[name](**fields)
-    actions = tuple(Preservation(**action) for action in data.pop("actions"))
-    cti = data.pop("cti")
-    data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures")}
-    return Proof(**data, actions=actions, cti=None if cti is None else _cti_from_json(cti))
-
-
-def _cti_from_json(data: dict[str, Any]) -> Induction:
-    trace = data.pop("trace")
-    steps = tuple(
-        StepData(**step | {key: tuple(value) for key, value in step.items() if isinstance(value, list)})
-        for step in trace.pop("steps")
-    )
-    names = {key: tuple(trace.get(key, ())) for key in ("lanes", "reads", "hidden", "unhandled", "diagram_variables")}
-    restored = Trace(**trace | names, steps=steps)
-    return Induction(**data | {"contradicts": tuple(data["contradicts"])}, trace=restored)
+def _scope_from_json(data: dict[str, Any]) -> ProofScope:
+    free = tuple(ParameterRange(**entry) for entry in data["free"])
+    fixed = tuple((name, value) for name, value in data["fixed"])
+    return ProofScope(free, fixed, tuple(data["conditions"]))

@@ -17,12 +17,13 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.analyses.prove.assumptions import ProofAssumptions, proof_bounds
+from quorate.analyses.prove.assumptions import ProofAssumptions, instance_scope, proof_bounds
 from quorate.analyses.prove.failure_search import find_step_failure
 from quorate.analyses.prove.history_failures import require_total_history
 from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained_initial_states
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
 from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import TRANSACTION_REFUSAL
 from quorate.analyses.prove.parameterized.small_instance_check import (
@@ -30,8 +31,7 @@ from quorate.analyses.prove.parameterized.small_instance_check import (
     cross_check_proof,
     find_small_violation,
 )
-from quorate.analyses.prove.parameterized.symbolic_parameters import generalizable_parameters, node_count_parameters
-from quorate.analyses.prove.proof_cache import cache_proofs, cached_lemmas
+from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
@@ -128,7 +128,7 @@ def prove(
             build.system()
     inferred: tuple[FoundLemma, ...] = ()
     if use_cache and lemma_time > 0:
-        inferred = cached_lemmas(build)
+        inferred = ProofCache(build, model.model_properties()).read().found
         candidates += load_lemmas(model, inferred)
     searched = [prop for prop in model.model_properties() if prop in candidates]
     with (
@@ -161,9 +161,10 @@ def prove(
     used = {name for proof in proofs.values() for name in proof.lemmas}
     used |= {lemma.name for lemma in best.lemma_results if isinstance(lemma.verdict, Proved)} if proofs else set()
     inferred = tuple(lemma for lemma in inferred if lemma.name in used)
-    if use_cache:
-        cache_proofs(best.build, proofs, inferred)
     result = require_total_history(model, best.to_result(goals))
+    if use_cache:
+        upheld = {item.name: item.proof for item in result.properties if item.proof is not None}
+        ProofCache(best.build, best.build.model.model_properties()).add(upheld, inferred)
     result = _mark_instance_lemmas(result, best.build.model, unbounded)
     if is_hopeless:
         hint = f"Give {join_names(unbounded)} a value to prove the properties for that instance."
@@ -236,16 +237,18 @@ class ProofAttempt:
 
     def to_result(self, goals: Sequence[Property]) -> ProofResult:
         model, general = self.build.model, self.general
-        sizes = node_count_parameters(model)
+        scope = self.assumptions.scope
+        unbounded = () if scope.is_restricted else scope.names
         return ProofResult(
             model=type(model).__name__,
             parameters=model.parameter_values,
-            unbounded=general.parameters if general.goals else (),
+            unbounded=unbounded,
+            scope=scope,
             verdict=self.verdict,
             properties=PropertyResults(tuple(self.goal_results[prop.name] for prop in goals)),
             lemmas=tuple(lemma for lemma in self.lemma_results if lemma.name not in self.goal_results),
             seconds=0.0,
-            sizes=tuple(name for name in general.parameters if name in sizes) if general.goals else (),
+            sizes=tuple(name for name in unbounded if name in node_count_parameters(model)),
             tried=general.parameters if len(general.goals) < len(goals) else (),
             refused=general.unsupported,
             gaps=general.gaps,
@@ -398,9 +401,9 @@ class ProofSession:
         shown = [g for g in shown if self.candidates[g].name in used or (g in prover.base_cases and not all_proved)]
         lemma_results = tuple(prover.result(goal, explainer) for goal in shown)
         failures = () if no_failure.failures and self.never_fails(build, explore_time) else no_failure.failures
-        assumptions = (
-            ProofAssumptions(proof_bounds(build.model, system), failures) if has_proofs else ProofAssumptions()
-        )
+        assumptions = ProofAssumptions()
+        if has_proofs:
+            assumptions = ProofAssumptions(proof_bounds(build.model, system), failures, instance_scope(build.model))
         return assumptions.annotate_all(results), assumptions.annotate_all(lemma_results), assumptions, gaps
 
     def never_fails(self, build: ModelBuild, explore_time: float) -> bool:

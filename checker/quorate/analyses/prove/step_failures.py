@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from quorate.analyses.prove.assumptions import possible_failure
 from quorate.analyses.prove.induction import Prover, SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.compiler import ir
@@ -39,9 +40,7 @@ def prove_no_failure(prover: Prover, pool: SolverPool, system: ir.System) -> NoF
                 prover.run(pool, needed, 1)
                 answer = retry if needed <= prover.proved_properties() else answer
         if answer.status != "yes":
-            site = None if answer.site is None else system.sites[answer.site]
-            kind, span = ("unknown", None) if site is None else (site.kind, site.span)
-            return NoFailureProof((PossibleFailure(prover.action_names[action], kind, span),))
+            return NoFailureProof((possible_failure(system, prover.action_names[action], answer.site),))
         core.update(answer.core)
     used = [index for index in core if index >= 0]
     lemmas = frozenset(name for index in used for name in (prover.properties[index].name, *prover.lemmas_used(index)))

@@ -10,9 +10,8 @@ from __future__ import annotations
 import enum
 from pathlib import Path
 
-from quorate.codegen.kernel import codegen_digest
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I8, I64, POINTER, VOID, Module, Value, i64
 from quorate.search.visited_set_codegen import load_state, store_state
 
@@ -37,15 +36,15 @@ class WalkField(enum.IntEnum):
 
 def compile_walk_kernel(words: int, cache_dir: Path | None) -> CompiledModule:
     """Compile, or load from the cache, the walk functions shared by all models whose states have `words` words."""
+    return compile_module(ModuleSource(_emit_module, words), cache_dir)
 
-    def emit() -> Module:
-        module = Module()
-        _emit_begin_walks(module, words)
-        _emit_choose_successors(module, words)
-        _emit_advance_walks(module, words)
-        return module
 
-    return compile_module(emit, f"{codegen_digest('search', 'analyses/simulate')}\nwalks {words}", cache_dir)
+def _emit_module(words: int) -> Module:
+    module = Module()
+    _emit_begin_walks(module, words)
+    _emit_choose_successors(module, words)
+    _emit_advance_walks(module, words)
+    return module
 
 
 def _emit_random_below(b: LLVMBuilder, walk: Value, limit: Value) -> Value:

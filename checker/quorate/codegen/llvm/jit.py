@@ -10,6 +10,7 @@ memory functions and the Windows stack probe.
 from __future__ import annotations
 
 import ctypes
+import functools
 import os
 import sys
 from collections.abc import Callable, Sequence
@@ -19,15 +20,12 @@ from typing import Any
 
 from quorate.codegen.llvm.module import Module
 from quorate.data.errors import InternalError
-from quorate.host.cache import write_cache_entry
-from quorate.host.digest import digest
+from quorate.host.cache import CacheEntry, cache_entry
+from quorate.host.question import question_digest
 
-# The header of a cache entry. Change it whenever the entry format changes.
-CACHE_MAGIC = b"quorate-object-3\n"
 INIT_FUNCTION = "quorate_prepare"
 NO_OPTIMIZE = "QUORATE_NO_OPTIMIZE"
 """The environment variable that skips LLVM's optimizer when set to 1, for test suites with many small models."""
-_DIGEST_LENGTH = len(digest(b""))
 
 
 def backend() -> ModuleType:
@@ -71,57 +69,55 @@ class CompiledModule:
         return callable_
 
 
+class ModuleSource:
+    """The LLVM module, or its text, that `emit(*arguments)` returns.
+
+    The call itself is the cache key, so `emit` must be a module-level function and `arguments` plain data.
+    """
+
+    def __init__(self, emit: Callable[..., Module | str], *arguments: object) -> None:
+        self._emit = emit
+        self._arguments = arguments
+
+    @functools.cached_property
+    def key(self) -> str:
+        return question_digest(self._emit, *self._arguments)
+
+    @functools.cached_property
+    def text(self) -> str:
+        """The LLVM IR, which is generated only on a cache miss."""
+        return str(self._emit(*self._arguments))
+
+
 def compile_module(
-    emit: Callable[[], Module | str], key: str, cache_dir: Path | None, *, quick: bool = False, unroll: bool = True
+    source: ModuleSource, cache_dir: Path | None, *, quick: bool = False, unroll: bool = True
 ) -> CompiledModule:
     """Load an LLVM module from the cache, or else verify, optimize, compile and cache it for this machine.
 
-    `emit` returns the module or its IR text, and is called only on a cache miss. `key` must identify the model, the
-    code generator's version and `unroll`. `cache_dir` is created if missing; None disables the cache. `quick` skips
-    optimization, which dominates compile time, and yields code that is several times slower. `unroll` enables loop
-    unrolling, which halves the cost of a successor when loops range over protocol nodes but compiles several times
-    slower. Raise InternalError if the module is invalid.
+    `cache_dir` is created if missing; None disables the cache. `quick` skips optimization, which dominates compile
+    time, and yields code that is several times slower. `unroll` enables loop unrolling, which halves the cost of a
+    successor when loops range over protocol nodes but compiles several times slower. Raise InternalError if the module
+    is invalid.
     """
     compiler = backend()
     if not quick and compiler.OPTIMIZES and os.environ.get(NO_OPTIMIZE) == "1":
-        compiled = compile_module(emit, key, cache_dir, quick=True, unroll=unroll)
+        compiled = compile_module(source, cache_dir, quick=True, unroll=unroll)
         # No optimized version will follow, so callers must not request one.
         compiled.quick = False
         return compiled
     quick = quick and compiler.OPTIMIZES
-    cached = load_cached(key, cache_dir, quick=quick)
-    if cached is not None:
-        return cached
-    object_code = compiler.object_code(str(emit()), quick=quick, unroll=unroll)
-    if cache_dir is not None:
-        write_cache_entry(_entry_path(key, cache_dir, quick), CACHE_MAGIC + digest(object_code).encode() + object_code)
+    # Optimized code also satisfies a request for quick code.
+    for is_quick in (False, True) if quick else (False,):
+        cached = _object_entry(source, cache_dir, quick=is_quick, unroll=unroll).read()
+        if cached is not None:
+            return CompiledModule(cached, quick=is_quick)
+    object_code = compiler.object_code(source.text, quick=quick, unroll=unroll)
+    _object_entry(source, cache_dir, quick=quick, unroll=unroll).write(object_code)
     return CompiledModule(object_code, quick=quick)
 
 
-def load_cached(key: str, cache_dir: Path | None, *, quick: bool = False) -> CompiledModule | None:
-    """Return the module cached under `key` for this machine, or None if the entry is missing or corrupt. With `quick`,
-    fall back to unoptimized code."""
+def _object_entry(source: ModuleSource, cache_dir: Path | None, *, quick: bool, unroll: bool) -> CacheEntry:
     if cache_dir is None:
-        return None
-    for is_quick in (False, True) if quick else (False,):
-        object_code = _read_entry(_entry_path(key, cache_dir, is_quick))
-        if object_code is not None:
-            return CompiledModule(object_code, quick=is_quick)
-    return None
-
-
-def _entry_path(key: str, cache_dir: Path, quick: bool) -> Path:
-    name = digest(f"{key}\n{backend().machine_key()}")
-    return cache_dir / f"{name}{'.quick' if quick else ''}.object"
-
-
-def _read_entry(path: Path) -> bytes | None:
-    try:
-        content = path.read_bytes()
-    except OSError:
-        return None
-    start = len(CACHE_MAGIC) + _DIGEST_LENGTH
-    object_code = content[start:]
-    if content[:start] != CACHE_MAGIC + digest(object_code).encode():
-        return None
-    return object_code
+        return CacheEntry(None)
+    kind = "quick.object" if quick else "object"
+    return cache_entry(cache_dir, kind, source.key, unroll, backend().machine_key())

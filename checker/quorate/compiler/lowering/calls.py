@@ -13,7 +13,6 @@ from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering.aggregates import AggregateLowerer
 from quorate.compiler.lowering.coercion import (
     BOOL,
-    MAX_SEQ_LENGTH,
     NOTHING,
     describe_type,
     infer_set_type,
@@ -301,9 +300,7 @@ class CallLowerer(AggregateLowerer):
         with self.nested_scope():
             loop, element = self.loop_over(arguments[0])
         self.check_iteration_order(loop.domain, arguments[0])
-        kind = tag_native(
-            builtin, SeqType(element.type, min(MAX_SEQ_LENGTH, self.max_iterations((loop,)))), element.type
-        )
+        kind = tag_native(builtin, SeqType(element.type, self.length_limit(self.max_iterations((loop,)))), element.type)
         return ir.Fold(kind, "seq", (loop,), element, None, self.new_site("capacity", node))
 
     def lower_set(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:

@@ -138,7 +138,9 @@ def int_bounds(kind: Type) -> tuple[int, int]:
 
 def set_type_for(element: Type, capacity: int) -> SetType:
     """Return a bitset type if `element` has few enough values, or else a set type with `capacity` slots."""
-    return SetType(element) if element.cardinality <= MAX_BITSET_SIZE else SetType(element, capacity=capacity)
+    if element.is_parametric or element.cardinality <= MAX_BITSET_SIZE:
+        return SetType(element)
+    return SetType(element, capacity=capacity)
 
 
 def infer_set_type(element: Type, max_size: int, expected: Type | None) -> SetType:

@@ -236,7 +236,7 @@ class CollectionLowerer(ExpressionLowerer):
     def is_in_type(self, value: ir.Expr, kind: Type, node: ast.AST) -> ir.Expr:
         """Build the condition that `value` is one of the values of the type `kind`."""
         actual = value.type
-        if actual == kind:
+        if actual == kind and not kind.has_unenforced_capacity:
             return ir.Const(BOOL, True)
         if isinstance(actual, OptionType):
             present = self.not_equals(value, ir.Convert(actual, ir.Const(OptionType(NOTHING), None), 0))
@@ -261,6 +261,9 @@ class CollectionLowerer(ExpressionLowerer):
             return self.is_instance(value, record_names(kind), node)
         if self.is_subtype(actual, kind) and not actual.is_parametric and not kind.is_parametric:
             return ir.Const(BOOL, True)
+        if isinstance(kind, SetType | SeqType) and _differs_only_in_capacity(actual, kind):
+            limit = ir.Const(IntType(kind.max_elements, kind.max_elements), kind.max_elements)
+            return self.apply_op("le", (self.length_of(value), limit), node)
         raise self.error("Q304", f"cannot test whether a value of {actual.describe()} is in {kind.describe()}", node)
 
     def contains(self, container: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
@@ -352,7 +355,7 @@ class CollectionLowerer(ExpressionLowerer):
 
     def universal_set_type(self, element: Type, node: ast.AST) -> SetType:
         """Return the type of the set of all `element` values, rejecting one that is too large for a bitset."""
-        if element.cardinality > MAX_BITSET_SIZE and not element.is_parametric:
+        if not element.is_parametric and element.cardinality > MAX_BITSET_SIZE:
             raise self.error(
                 "Q312", f"a set of {element.describe()} is too large", node, "count or compare without a set"
             )
@@ -367,6 +370,11 @@ class CollectionLowerer(ExpressionLowerer):
         ):
             hint = "iterate over a type, a tuple or a Set variable, and filter with `if`"
             raise self.unsupported(node, "depending on the iteration order of a Python set", hint, "Q111")
+
+
+def _differs_only_in_capacity(actual: Type, declared: SetType | SeqType) -> bool:
+    """Return True if a collection of type `actual` belongs to `declared` exactly when it has few enough elements."""
+    return type(actual) is type(declared) and actual.parts == declared.parts and not declared.is_parametric
 
 
 def _tuple_rows(elements: Sequence[ast.expr], width: int) -> list[list[ast.expr]]:

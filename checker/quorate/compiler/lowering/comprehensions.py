@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.lowering.coercion import BOOL, MAX_SEQ_LENGTH, NOTHING, infer_set_type, int_bounds, int_range
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_bounds, int_range
 from quorate.compiler.lowering.constant_lookups import LookupLowerer
 from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import VIEW_METHODS
@@ -54,7 +54,7 @@ class ComprehensionLowerer(LookupLowerer):
             element = self.lower_value(node.elt, hint)
             if hint is not None and self.is_subtype(element.type, hint):
                 element = self.convert(element, hint, node.elt)
-            max_size = min(MAX_SEQ_LENGTH, self.max_iterations(loops))
+            max_size = self.length_limit(self.max_iterations(loops))
             result: Type = SeqType(element.type, max_size)
             if builtin in (set, frozenset):
                 self.check_hashable(element, "be in a set", node.elt)

@@ -34,6 +34,7 @@ from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.ops import OPERATORS, Operator
 from quorate.data.errors import did_you_mean, join_names
 from quorate.language.types import (
+    UNBOUNDED,
     WIDE_INT,
     BagType,
     BoolType,
@@ -298,7 +299,8 @@ class ExpressionLowerer(NameLowerer):
         if bounds.step is not None:
             raise self.unsupported(bounds.step, "a step in a slice", "build the sequence with a comprehension")
         start, stop = self.slice_bound(bounds.lower, 0), self.slice_bound(bounds.upper, sequence.type.max_len)
-        max_len = min(sequence.type.max_len, _max_slice_length(start, stop))
+        longest = max(MAX_SEQ_LENGTH, sequence.type.max_len)
+        max_len = self.length_limit(min(sequence.type.max_len, _max_slice_length(start, stop, longest)))
         slice_type = inherit_tags(SeqType(sequence.type.element, max_len), sequence.type)
         return ir.Slice(slice_type, sequence, start, stop)
 
@@ -346,10 +348,11 @@ class ExpressionLowerer(NameLowerer):
             hint = "use two lists or two tuples, or wrap the list in tuple(...)"
             raise self.error("Q313", "Python cannot concatenate a list and a tuple", node, hint)
         m, n = left_type.max_len, right_type.max_len
-        if m + n > MAX_SEQ_LENGTH:
+        max_len = self.length_limit(m + n)
+        if max_len == MAX_SEQ_LENGTH < m + n:
             raise self.error("Q312", f"the result may exceed {MAX_SEQ_LENGTH} elements", node, "slice the operands")
         pair = (self.convert(left, SeqType(element, m), node), self.convert(right, SeqType(element, n), node))
-        return ir.Operate(tag_result(SeqType(element, m + n), left_type, right_type), "concat", pair)
+        return ir.Operate(tag_result(SeqType(element, max_len), left_type, right_type), "concat", pair)
 
     def lower_operands(self, left: ast.expr, right: ast.expr, expected: Type | None) -> tuple[ir.Expr, ir.Expr]:
         """Lower two operands. A collection or string literal takes its type from the other operand."""
@@ -523,6 +526,13 @@ class ExpressionLowerer(NameLowerer):
             raise self.error("Q312", f"the number of values of {kind.describe()} is unknown", node)
         return ir.Const(int_range(kind.cardinality, kind.cardinality), kind.cardinality)
 
+    def length_limit(self, bound: int) -> int:
+        """Return the `max_len` of a sequence that an expression builds from at most `bound` elements."""
+        if bound <= MAX_SEQ_LENGTH:
+            return bound
+        # Machine code reports a longer sequence as a runtime error. A parameterized proof must allow any length.
+        return MAX_SEQ_LENGTH if self.model._resolver.is_concrete else UNBOUNDED
+
     def length_of(self, value: ir.Expr) -> ir.Expr:
         match value.type:
             case SetType() | SeqType() | BagType():
@@ -533,17 +543,18 @@ class ExpressionLowerer(NameLowerer):
                 max_len = value.type.key_type.cardinality * value.type.value_type.max_len  # type: ignore[attr-defined]
             case _:
                 raise self.error("Q401", f"{self.describe(value)} has no length", None)
-        return ir.Operate(IntType(0, max_len), "len", (value,))
+        return ir.Operate(IntType(0, min(max_len, UNBOUNDED)), "len", (value,))
 
 
-def _max_slice_length(start: ir.Expr | None, stop: ir.Expr | None) -> int:
-    """Return an upper bound on the length of a slice, using whichever of its bounds are constant."""
-    first, last = _constant_bound(start, 0), _constant_bound(stop, MAX_SEQ_LENGTH)
+def _max_slice_length(start: ir.Expr | None, stop: ir.Expr | None, longest: int) -> int:
+    """Return an upper bound on the length of a slice of at most `longest` elements, using its constant bounds."""
+    first = _constant_bound(start, 0)
+    last = _constant_bound(stop, longest)
     if first is None or last is None:
-        return MAX_SEQ_LENGTH if last is None or last < 0 else last
+        return longest if last is None or last < 0 else last
     if stop is None and first < 0:
         return -first
-    return max(0, last - first) if (first < 0) == (last < 0) else max(MAX_SEQ_LENGTH if last < 0 else last, 0)
+    return max(0, last - first) if (first < 0) == (last < 0) else max(longest if last < 0 else last, 0)
 
 
 def _constant_bound(bound: ir.Expr | None, default: int) -> int | None:

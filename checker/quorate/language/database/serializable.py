@@ -27,11 +27,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.data.errors import ParameterError, join_names
-from quorate.language.collections import MAX_SIZE, Map, Set
+from quorate.language.collections import Map, Set
 from quorate.language.database import serializable_templates as templates
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.queries import ADVISORY_TABLE, WRITE_METHODS, TableQuery
-from quorate.language.declarations import Declaration, Int, Record, Resolver
+from quorate.language.declarations import MAX_SIZE, Declaration, Int, Record, Resolver
 from quorate.language.transform.substitution import substitute
 from quorate.language.transform.templates import Template, TemplateScope
 from quorate.language.transform.text_templates import parse_expr

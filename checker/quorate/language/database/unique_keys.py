@@ -17,10 +17,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.data.errors import ParameterError, join_names
-from quorate.language.collections import MAX_SIZE, Map, Set
+from quorate.language.collections import Map, Set
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.shared_locks import LockUsage
-from quorate.language.declarations import Declaration, Record, Resolver
+from quorate.language.declarations import MAX_SIZE, Declaration, Record, Resolver
 from quorate.language.transform.templates import Block, Template, TemplateScope, template
 from quorate.language.types import Type
 

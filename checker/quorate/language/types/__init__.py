@@ -4,7 +4,7 @@ Read `base.py` first. Models create these types through `quorate.language.declar
 """
 
 from quorate.language.types.bags import BagType, BagValue
-from quorate.language.types.base import UNSET, Compound, ModelFault, StatePath, Type, is_initialized
+from quorate.language.types.base import UNBOUNDED, UNSET, Compound, ModelFault, StatePath, Type, is_initialized
 from quorate.language.types.maps import MapType, MapValue
 from quorate.language.types.networks import NetworkType, NetworkValue, loss_actions
 from quorate.language.types.options import NothingType, OptionType
@@ -31,6 +31,7 @@ from quorate.language.types.sets import SetType, SetValue, UntypedSetType, to_ha
 from quorate.language.types.versions import GivenType, LaterType, VersionType, version_types
 
 __all__ = [
+    "UNBOUNDED",
     "UNSET",
     "WIDE_INT",
     "BagType",

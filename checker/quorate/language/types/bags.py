@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from quorate.language.types.base import Compound, ModelFault, Type
+from quorate.language.types.base import MAX_COUNT, UNBOUNDED, Compound, ModelFault, Type
 from quorate.language.types.options import describe_collection
 
 
@@ -42,6 +42,8 @@ class BagType(Type):
 
     @property
     def cardinality(self) -> int:
+        if self.capacity == UNBOUNDED:
+            return MAX_COUNT
         return math.comb(self.element.cardinality + self.capacity, self.capacity)
 
     def check(self, value: Any) -> BagValue:

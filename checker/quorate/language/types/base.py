@@ -39,6 +39,9 @@ class ModelFault(Exception):  # noqa: N818 - named after `trace.Fault`
 MAX_COUNT = 1 << 2**20
 """The cap on cardinalities. Exact numbers with more than a million bits are too slow to compute."""
 
+UNBOUNDED = 2**61
+"""The size of a node type or collection that depends on a free parameter of a proof. No parameter can be larger."""
+
 
 def capped_power(base: int, exponent: int) -> int:
     """Return `base ** exponent`, or `MAX_COUNT` if its estimated size exceeds that cap."""
@@ -57,6 +60,8 @@ class Type:
     """True for sets stored as one bit per possible element. Other sets and bags are stored in slots."""
     made_as: frozenset[type] = frozenset()
     """The Python collection types that a local value may have; empty for state values. See `python_containers`."""
+    unenforced_capacity: Any = None
+    """In a parameterized proof, the declared capacity of a collection whose type is treated as unbounded."""
 
     def with_name(self, name: str | None) -> Self:
         clone = copy.copy(self)
@@ -74,8 +79,13 @@ class Type:
 
     @property
     def is_parametric(self) -> bool:
-        """True if an integer bound or a node count in the type depends on a symbolic parameter."""
-        return any(part.is_parametric for part in self.parts)
+        """True if the type belongs to a parameterized proof, and its set of values is not known to the compiler."""
+        return self.has_unenforced_capacity or any(part.is_parametric for part in self.parts)
+
+    @property
+    def has_unenforced_capacity(self) -> bool:
+        """True if the type admits collections that are too large for its declaration."""
+        return self.unenforced_capacity is not None or any(part.has_unenforced_capacity for part in self.parts)
 
     def __eq__(self, other: object) -> bool:
         return self is other or (type(self) is type(other) and self.key() == other.key())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from quorate.language.types.base import Compound, ModelFault, Type
+from quorate.language.types.base import MAX_COUNT, UNBOUNDED, Compound, ModelFault, Type
 from quorate.language.types.options import describe_collection
 
 
@@ -39,8 +39,12 @@ class SeqType(Type):
         return sum(self.element.cardinality**n for n in range(length))
 
     @property
+    def is_parametric(self) -> bool:
+        return self.max_len == UNBOUNDED or super().is_parametric
+
+    @property
     def cardinality(self) -> int:
-        return self.rank_offset(self.max_len + 1)
+        return MAX_COUNT if self.max_len == UNBOUNDED else self.rank_offset(self.max_len + 1)
 
     def rank(self, value: Any) -> int:
         rank = 0

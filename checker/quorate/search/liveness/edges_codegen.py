@@ -16,15 +16,17 @@ from pathlib import Path
 
 from quorate.codegen.block_expansion import emit_expand
 from quorate.codegen.constraints import if_constraint_violated
+from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import ActionEmitter
 from quorate.codegen.guard_hoisting import restrict_to_action
-from quorate.codegen.kernel import ADDRESS, Kernel, codegen_digest
+from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import Job, StateFlags
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I16, I32, I64, POINTER, Module, Value, i32, i64
 from quorate.codegen.packing.access import PackedRef
+from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 from quorate.data.errors import LoadError
 from quorate.language.types import version_types
@@ -94,8 +96,18 @@ class EdgeEmitter(ActionEmitter):
     """A code generator for `edges_K(job)`, which lists the edges of action K from the states `FIRST` to `END`. It
     stores their labels in place of origins."""
 
-    def __init__(self, module: Module, kernel: Kernel, number: int, label: LabelRange, *, self_loops: bool) -> None:
-        super().__init__(module, kernel.system, kernel.layout, number, kernel.coverage_plans[number], name="edges")
+    def __init__(
+        self,
+        module: Module,
+        system: ir.System,
+        layout: StateLayout,
+        number: int,
+        plan: CoveragePlan,
+        label: LabelRange,
+        *,
+        self_loops: bool,
+    ) -> None:
+        super().__init__(module, system, layout, number, plan, name="edges")
         self.label, self.self_loops = label, self_loops
 
     def emit_state_steps(self) -> None:
@@ -139,25 +151,25 @@ class EdgeKernel:
     def __init__(self, kernel: Kernel, labels: tuple[LabelRange, ...], cache_dir: Path | None, *, loops: bool) -> None:
         self.labels = labels
         system = replace(kernel.system, properties=(), temporal=())
-        key = f"edges {loops}\n{codegen_digest('search')}\n{labels!r}\n{system!r}"
+        source = ModuleSource(_build_module, system, labels, loops)
         # A search that finished on unoptimized code has few edges.
-        code = compile_module(
-            lambda: _build_module(kernel, labels, loops=loops), key, cache_dir, quick=kernel.code.quick
-        )
+        code = compile_module(source, cache_dir, quick=kernel.code.quick)
         self.expand: Callable[[int], int] = code.function("edges", ctypes.c_int64, [ADDRESS])
         arguments = [ADDRESS, ADDRESS, ctypes.c_int64, ADDRESS, ADDRESS, ctypes.c_int64, ADDRESS, ADDRESS]
         self.resolve: Callable[..., int] = code.function("resolve", ctypes.c_int64, arguments)
 
 
-def _build_module(kernel: Kernel, labels: tuple[LabelRange, ...], *, loops: bool) -> Module:
+def _build_module(system: ir.System, labels: tuple[LabelRange, ...], loops: bool) -> Module:
+    layout = state_layout(system.variables)
+    plans = plan_coverage(system)
     module = Module()
     expansions = []
     for number, label in enumerate(labels):
-        body = EdgeEmitter(module, kernel, number, label, self_loops=loops)
+        body = EdgeEmitter(module, system, layout, number, plans[number], label, self_loops=loops)
         body.emit_function()
         expansions.append(body.b.function)
     emit_expand(module, expansions, name="edges", strip=1, after_strip=_emit_end_offset)
-    _emit_resolve(module, kernel.layout.words)
+    _emit_resolve(module, layout.words)
     emit_module_init(module)
     return module
 

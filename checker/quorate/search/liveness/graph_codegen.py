@@ -12,9 +12,9 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from pathlib import Path
 
-from quorate.codegen.kernel import ADDRESS, codegen_digest
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER, VOID, Module, Value, bool_constant, i32, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
 
@@ -80,7 +80,7 @@ class GraphKernel:
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        code = compile_module(_build_module, f"graph\n{codegen_digest('search')}", cache_dir)
+        code = compile_module(ModuleSource(_build_module), cache_dir)
         int64 = ctypes.c_int64
         bfs_types = [*[ADDRESS] * 6, int64, int64, ADDRESS, ADDRESS]
         self.bfs_level: Callable[..., int] = code.function("bfs_level", int64, bfs_types)

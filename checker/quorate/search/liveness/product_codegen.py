@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from quorate.codegen.kernel import ADDRESS, codegen_digest
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import I8, I16, I32, I64, POINTER, Module, Value, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.graph_codegen import for_each_edge
@@ -51,7 +51,7 @@ class ProductKernel:
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        code = compile_module(_build_module, f"product\n{codegen_digest('search')}", cache_dir)
+        code = compile_module(ModuleSource(_build_module), cache_dir)
         self.explore: Callable[[int], int] = code.function("explore", ctypes.c_int64, [ADDRESS])
         self.fill: Callable[[int], int] = code.function("fill", ctypes.c_int64, [ADDRESS])
 

@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from quorate.codegen.kernel import ADDRESS, codegen_digest
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import I8, I16, I32, I64, POINTER, BasicBlock, Module, Value, i32, i64
 from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.graph_codegen import edge_range, for_each_edge
@@ -32,7 +32,7 @@ class RefinementKernel:
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        code = compile_module(_build_module, f"refinement\n{codegen_digest('search')}", cache_dir)
+        code = compile_module(ModuleSource(_build_module), cache_dir)
         int64 = ctypes.c_int64
         common = [ADDRESS, ADDRESS, int64, *[ADDRESS] * 5]
         self.find_unmatched: Callable[..., int] = code.function("find_unmatched", int64, common)

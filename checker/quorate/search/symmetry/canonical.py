@@ -7,12 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS, codegen_digest
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.kernel_abi import TooManyPermutations
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.layout import state_layout
-from quorate.host.digest import digest
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import count_permutations, node_offsets
 
@@ -41,17 +40,7 @@ class Canonicalizer:
         self.words = state_layout(variables).words + (sum(node.n for node in nodes) if tagged else 0)
         pairs = zip(nodes, node_offsets(nodes), strict=True)
         self.transpositions = tuple(start + first for node, start in pairs for first in range(node.n - 1))
-
-        def emit() -> Module:
-            # Imported lazily because the code generator is needed only on a cache miss.
-            from quorate.search.symmetry.canonical_codegen import emit_canonicalizer
-
-            module = Module()
-            emit_canonicalizer(module, variables, nodes, tagged=tagged)
-            return module
-
-        key = digest(f"canonical {tagged}\n{codegen_digest('search')}\n{variables!r}\n{nodes!r}")
-        code = compile_module(emit, key, cache_dir)
+        code = compile_module(ModuleSource(_emit_module, variables, nodes, tagged), cache_dir)
         self._canonicalize = code.function("canonical", ctypes.c_int64, [ADDRESS, ctypes.c_int64, ADDRESS])
         self._transpose = code.function("transpose", None, [ADDRESS, ctypes.c_int64])
 
@@ -98,3 +87,12 @@ class Canonicalizer:
         buffer = (ctypes.c_uint64 * self.words)(*state)
         self._transpose(buffer, index)
         return tuple(buffer)
+
+
+def _emit_module(variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...], tagged: bool) -> Module:
+    # Imported lazily because the code generator is needed only on a cache miss.
+    from quorate.search.symmetry.canonical_codegen import emit_canonicalizer
+
+    module = Module()
+    emit_canonicalizer(module, variables, nodes, tagged=tagged)
+    return module

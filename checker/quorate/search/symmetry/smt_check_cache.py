@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 from quorate.compiler import ir
-from quorate.host.cache import write_cache_entry
 from quorate.host.deadline import Deadline
-from quorate.host.digest import digest
 from quorate.language.types import NodeType
 from quorate.search.symmetry.static_check import Asymmetries, ModelPart
-from quorate.smt.cache_key import solver_cache_key
+from quorate.smt.cache_key import solver_cache_entry
 
 QUERY_SECONDS = 2.0
 """z3's time limit for one query."""
@@ -33,24 +30,18 @@ def _is_symmetric(
     system: ir.System, cache_dir: Path | None, part: ModelPart, node: NodeType, deadline: Deadline
 ) -> bool:
     """Return True if z3 proves an action or property symmetric in a node type. Answers are cached on disk."""
-    key = f"{solver_cache_key('search/symmetry')}{system!r}{part.name}{node!r}"
-    entry = None if cache_dir is None else cache_dir / f"{digest(key)}.blind.json"
-    proved = _read_cached_answer(entry)
+    entry = solver_cache_entry(cache_dir, "symmetry", part, node, system.variables, system.sites)
+    proved: bool | None = entry.read_json()
     if proved is None:
         # Imported lazily because z3 is slow to load.
         from quorate.search.symmetry.smt_check import prove_symmetric
 
-        proved = prove_symmetric(system, part, node, QUERY_SECONDS, deadline)
-        if entry is not None:
-            write_cache_entry(entry, json.dumps(proved).encode())
+        proved = prove_symmetric(_restricted_to(system, part), part, node, QUERY_SECONDS, deadline)
+        entry.write_json(proved)
     return proved
 
 
-def _read_cached_answer(entry: Path | None) -> bool | None:
-    if entry is None:
-        return None
-    try:
-        answer = json.loads(entry.read_text("utf-8"))
-    except (OSError, ValueError):
-        return None
-    return answer if isinstance(answer, bool) else None
+def _restricted_to(system: ir.System, part: ModelPart) -> ir.System:
+    """Return a system with only the data in the cache key, so that the answer cannot depend on anything else."""
+    actions = (part,) if isinstance(part, ir.ActionIR) else ()
+    return ir.System("", system.variables, actions, (), (), system.sites)

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from quorate.data.errors import Span, join_names
+from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PossibleFailure, ProofBound, ProofResult, SkippedProperty
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
@@ -25,8 +26,9 @@ PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement", "i
 
 
 def write_assumptions(page: TextPage, result: ProofResult) -> None:
-    """Write the bounds that a proof assumes, and the failures and properties that it does not cover."""
-    for line in (*_bound_lines(result.bounds), *_failure_lines(result), *skipped_property_lines(result.skipped)):
+    """Write the scope and bounds of a proof, and the failures and properties that it does not cover."""
+    lines = (*_scope_lines(result.scope), *_bound_lines(result.bounds), *_failure_lines(result))
+    for line in (*lines, *skipped_property_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
 
 
@@ -37,6 +39,11 @@ def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
         groups.setdefault(PROPERTY_KIND_LABELS.get(prop.kind, "liveness"), []).append(printable(prop.name))
     names = "; ".join(f"{', '.join(names)} ({kind})" for kind, names in groups.items())
     return [f"Skipped, use `quorate check`: {names}"] if groups else []
+
+
+def _scope_lines(scope: ProofScope) -> Iterator[str]:
+    if scope.free:
+        yield f"Scope: {', '.join([*map(str, scope.free), *scope.conditions])}"
 
 
 def _bound_lines(bounds: Sequence[ProofBound]) -> Iterator[str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -31,6 +30,7 @@ from quorate.data.verdict import (
 from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
+from quorate_reports.text.proof_scope import format_scope
 from quorate_reports.text.result import write_saved_files
 from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
@@ -63,13 +63,15 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
     """Write a full proof report, starting with the verdict and ending with the command that reproduces it."""
     result = with_step_labels(result, result.step_labels)
     write_proof_headline(page, result)
-    free = result.unbounded if is_fully_parameterized(result) else ()
+    free = result.scope.names if is_fully_parameterized(result) else ()
     if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
         page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
     if result.tried and not isinstance(result.verdict, Violated):
-        if result.unbounded and not isinstance(result.verdict, Proved):
+        if result.scope.free and not isinstance(result.verdict, Proved):
             page.line(
-                (f"proved {format_scope(result)}: {join_names(generalized_properties(result))}", DIM), indent=2, hang=2
+                (f"proved {format_scope(result.scope)}: {join_names(generalized_properties(result))}", DIM),
+                indent=2,
+                hang=2,
             )
         _write_parameterized_failure(page, result)
     is_repeated = _first_failed(result.gaps) == _first_failed(result.instance_gaps)
@@ -114,38 +116,19 @@ def proof_headline(result: ProofResult) -> str:
             general = generalized_properties(result)
             caveat = format_assumptions(item.proof for item in result.properties)
             if not general or is_fully_parameterized(result):
-                return f"{subject} proved {format_scope(result) if general else 'for runs of any length'}{caveat}"
+                return f"{subject} proved {format_scope(result.scope) if general else 'for runs of any length'}{caveat}"
             subset = join_names(general) if len(general) < 3 else f"{len(general)} of them"
-            return f"{subject} proved, {subset} {format_scope(result)}{caveat}"
+            return f"{subject} proved, {subset} {format_scope(result.scope)}{caveat}"
 
 
 def generalized_properties(result: ProofResult) -> list[str]:
-    """Return the names of the properties that are proved for all values of the unbounded parameters."""
-    proved = [item for item in result.properties if item.proof is not None and item.proof.for_any]
-    # Without unbounded parameters, `for_any` only means that the proof used unbounded integers.
-    return [printable(item.name) for item in proved if result.unbounded]
+    """Return the names of the properties that are proved for all values in the result's scope."""
+    return [printable(item.name) for item in result.properties if item.proof is not None and item.proof.scope.free]
 
 
 def is_fully_parameterized(result: ProofResult) -> bool:
-    """Return True if every property is proved for all values of the unbounded parameters."""
-    return bool(result.unbounded) and not result.tried
-
-
-def format_scope(result: ProofResult) -> str:
-    """Describe the parameters that a proof generalizes over, as in "for any number of servers and any max_term"."""
-    counted = [_plural_node_name(printable(name)) for name in result.sizes]
-    others = [f"any {printable(name)}" for name in result.unbounded if name not in result.sizes]
-    return f"for {join_names([*([f'any number of {join_names(counted)}'] if counted else []), *others])}"
-
-
-def _plural_node_name(name: str) -> str:
-    """Turn a type name such as `ResourceManager` into a plural noun. A parameter such as `servers` already is one."""
-    if not name[:1].isupper():
-        return name
-    noun = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|_", " ", name).lower()
-    if noun.endswith("y") and noun[-2:-1] not in "aeiou":
-        return f"{noun[:-1]}ies"
-    return f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else f"{noun}s"
+    """Return True if every property is proved for all values in the result's scope."""
+    return bool(result.scope.free) and not result.tried
 
 
 def _write_parameterized_failure(page: TextPage, result: ProofResult) -> None:

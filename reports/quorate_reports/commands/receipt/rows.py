@@ -22,7 +22,8 @@ from quorate.data.reasons.receipt_findings import (
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
 from quorate.host.files import relative_path
-from quorate_reports.commands.prove.text import format_scope, generalized_properties, is_fully_parameterized
+from quorate_reports.commands.prove.text import generalized_properties, is_fully_parameterized
+from quorate_reports.text.proof_scope import format_scope
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, pluralize
 
@@ -87,9 +88,11 @@ def _summarize_check(receipt: Receipt) -> str:
 def _summarize_proof(proof: ProofResult) -> str:
     """Return a clause that states what was proved for all parameter values, or "" if nothing was."""
     names = generalized_properties(proof)
-    proofs = [item.proof for item in proof.properties if item.proof is not None and item.proof.for_any]
+    proofs = [item.proof for item in proof.properties if item.proof is not None and item.proof.scope.free]
     bounds = list(dict.fromkeys(bound for item in proofs for bound in item.bounds))
-    scope = format_scope(proof) + format_assumptions(proofs) + (f" (bounds: {join_names(bounds)})" if bounds else "")
+    scope = (
+        format_scope(proof.scope) + format_assumptions(proofs) + (f" (bounds: {join_names(bounds)})" if bounds else "")
+    )
     if isinstance(proof.verdict, Proved) and is_fully_parameterized(proof):
         return f", and is proved {scope}"
     return f"; {join_names(names)} {'is' if len(names) == 1 else 'are'} proved {scope}" if names else ""

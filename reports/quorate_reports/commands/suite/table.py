@@ -94,7 +94,9 @@ def _proof_cell(item: PropertyResult, outcome: EntryOutcome, outcomes: Sequence[
     """Return a property's z3 cell: its proof result or, if highlighted, the suite's model on which it is proved."""
     entry = outcome.entry
     if item.proof is not None:
-        is_weaker = isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.for_any
+        is_weaker = (
+            isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.scope.free
+        )
         return "at fixed sizes only" if is_weaker else format_z3_result(item.proof)
     proved = [
         f"{printable(other.entry.model)}{format_assumptions([prop.proof], brief=True)}"

@@ -4,7 +4,7 @@ import pytest
 
 import quorate
 from quorate import Bool, LoadError, Map, Model, Node, Param, action, invariant, reachable, require
-from quorate.analyses.prove.proof_cache import proof_cache_path
+from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.analyses.prove.workers import SolverProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError
@@ -126,5 +126,5 @@ def test_uses_must_list_invariants_or_names(uses):
 
 def test_the_cache_key_depends_on_uses(tmp_path):
     models = [model_with(uses) for uses in ([], [never_marked], ["never_marked"])]
-    paths = [proof_cache_path(ModelBuild(model(), tmp_path), model.model_properties()) for model in models]
+    paths = [ProofCache(ModelBuild(model(), tmp_path), model.model_properties()).entry.path for model in models]
     assert paths[0] != paths[1] == paths[2]

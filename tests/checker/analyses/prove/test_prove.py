@@ -1,7 +1,5 @@
 """Inductive proofs on models small enough to verify by hand."""
 
-import json
-
 import pytest
 
 import quorate
@@ -31,6 +29,7 @@ from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.analyses.prove.workers import SolverProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError, ParameterError
+from quorate.host.cache import CacheEntry
 from quorate.smt.encoding import ModelEncoding
 
 
@@ -529,11 +528,11 @@ def test_check_includes_background_proofs(tmp_path):
 @pytest.mark.slow
 def test_proofs_are_cached_and_corrupt_entry_is_ignored(tmp_path):
     first = quorate.check(Wheel(), z3_time=30.0, cache_dir=tmp_path)
-    entry = next(tmp_path.glob("*.proof.json"))
+    entry = CacheEntry(next(tmp_path.glob("*.proof")))
     cached = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
     assert cached._process is None
     assert first.properties[0].proof.cti.trace.steps == cached.wait_for_proofs(0.0)["not_bad"].cti.trace.steps
-    entry.write_text("{")
+    entry.path.write_text("{")
     broken = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
     assert broken.wait_for_proofs(30.0)["not_bad"].status == "not inductive"
 
@@ -563,17 +562,17 @@ def test_cache_retries_unknown_proofs_and_keeps_refusals(tmp_path):
     properties = Wheel.model_properties()
     first = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
     proof = first.wait_for_proofs(30.0)["not_bad"]
-    entry = next(tmp_path.glob("*.proof.json"))
-    written = json.loads(entry.read_text())
+    entry = CacheEntry(next(tmp_path.glob("*.proof")))
+    written = entry.read_json()
     assert (list(written["proofs"]), written["waited"], written["refused"]) == (["not_bad"], 0.0, None)
     written["proofs"]["not_bad"]["status"] = "unknown"
-    entry.write_text(json.dumps(written))
+    entry.write_json(written)
     assert (
         BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)["not_bad"].status
         == proof.status
     )
     written["proofs"], written["refused"] = {}, "no formula"
-    entry.write_text(json.dumps(written))
+    entry.write_json(written)
     refused = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
     assert refused._process is None
     assert refused.wait_for_proofs(30.0)["not_bad"].reason == "no formula"
@@ -703,12 +702,12 @@ def test_crashed_background_prover_is_retried(tmp_path):
 def test_settled_proof_resets_cached_wait_time(tmp_path):
     properties = Wheel.model_properties()
     BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)
-    entry = next(tmp_path.glob("*.proof.json"))
-    written = json.loads(entry.read_text())
+    entry = CacheEntry(next(tmp_path.glob("*.proof")))
+    written = entry.read_json()
     written["proofs"]["not_bad"]["status"], written["waited"] = "unknown", 5.0
-    entry.write_text(json.dumps(written))
+    entry.write_json(written)
     BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)
-    assert json.loads(entry.read_text())["waited"] == 0.0
+    assert entry.read_json()["waited"] == 0.0
 
 
 def test_proof_settles_property_after_state_limit(tmp_path):

@@ -52,7 +52,7 @@ def test_invalid_store_options_are_rejected_before_search(quorate, tmp_path, wor
 def test_search_resumes_after_checker_source_changes(quorate, tmp_path, monkeypatch):
     """Regression: editing a comment in the checker made every stored search unreadable."""
     assert quorate(*TWO, "--store", tmp_path, "--max-depth", "5").code == Exit.INCONCLUSIVE
-    monkeypatch.setattr(cache, "source_digest", lambda *folders: "".join(folders))
+    monkeypatch.setattr(cache, "source_digest", lambda: "another version")
     assert quorate(*TWO, "--store", tmp_path, "--resume").code == Exit.HOLDS
 
 

@@ -2,19 +2,14 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError
-from quorate.host.cache import write_cache_entry
-from quorate.host.digest import digest
 from quorate.host.processes import ChildProcess, cpu_stopwatch, is_readable, start_child, stop_child
-from quorate.language.types import NetworkType
-from quorate.smt.cache_key import solver_cache_key
+from quorate.smt.cache_key import solver_cache_entry
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -35,11 +30,10 @@ def check_validity(
     answers: list[bool | None] = [None] * len(conditions)
     if not conditions:
         return answers
-    entry = cache_dir / f"{_cache_key(conditions)}.validity.json"
-    with suppress(OSError, ValueError):
-        cached = json.loads(entry.read_text("utf-8"))
-        if isinstance(cached, list) and len(cached) == len(conditions):
-            return cached
+    entry = solver_cache_entry(cache_dir, "validity", *map(_question, conditions))
+    cached: list[bool | None] | None = entry.read_json()
+    if cached is not None:
+        return cached
     process, pipe = start_child(_send_answers, conditions)
     try:
         for index, answer in _receive_answers(process, pipe, interrupted):
@@ -47,7 +41,7 @@ def check_validity(
     finally:
         stop_child(process, pipe)
     if not interrupted():
-        write_cache_entry(entry, json.dumps(answers).encode())
+        entry.write_json(answers)
     return answers
 
 
@@ -75,13 +69,10 @@ def _receive_answers(
             yield message
 
 
-def _cache_key(conditions: Sequence[CompiledInvariant]) -> str:
-    # The IR has the types of all variables that a condition reads, but represents a FIFO network as a plain map.
-    queries = [
-        (condition.compiled, [isinstance(kind, NetworkType) for kind in condition.model.variables.values()])
-        for condition in conditions
-    ]
-    return digest(f"{solver_cache_key('analyses/check')}\n{queries!r}")
+def _question(condition: CompiledInvariant) -> object:
+    """Return the data that decides whether a condition is valid."""
+    # The declared types distinguish a FIFO network from the plain map that represents it in the IR.
+    return condition.compiled, tuple(condition.model.variables.values())
 
 
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:

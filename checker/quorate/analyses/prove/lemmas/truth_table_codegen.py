@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import ctypes
-import hashlib
 from collections.abc import Callable
 from pathlib import Path
 
 from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.entry_points import StateScanEmitter
-from quorate.codegen.kernel import codegen_digest
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I8, I64, POINTER, Module, Value, i64
 from quorate.codegen.packing.layout import StateLayout, state_layout
@@ -47,14 +45,14 @@ class TruthTableEmitter(StateScanEmitter):
 
 def compile_truth_functions(system: ir.System, cache_dir: Path | None) -> list[Callable[[int], int]]:
     """JIT-compile one truth table function for each property of `system`."""
-
-    def emit() -> Module:
-        layout, module = state_layout(system.variables), Module()
-        for index in range(len(system.properties)):
-            TruthTableEmitter(module, system, layout, index).emit_function()
-        emit_module_init(module)
-        return module
-
-    key = hashlib.sha256(f"truths\n{codegen_digest('analyses/prove/lemmas')}\n{system!r}".encode()).hexdigest()
-    code = compile_module(emit, key, cache_dir, quick=True)
+    code = compile_module(ModuleSource(_emit_module, system), cache_dir, quick=True)
     return [code.function(f"truths_{n}", ctypes.c_int64, [ctypes.c_void_p]) for n in range(len(system.properties))]
+
+
+def _emit_module(system: ir.System) -> Module:
+    layout = state_layout(system.variables)
+    module = Module()
+    for index in range(len(system.properties)):
+        TruthTableEmitter(module, system, layout, index).emit_function()
+    emit_module_init(module)
+    return module

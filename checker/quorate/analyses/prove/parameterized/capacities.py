@@ -10,10 +10,10 @@ from typing import Any
 
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import CapacityCheck
-from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
+from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.results import PossibleFailure
 from quorate.language.collections import Map, Seq
@@ -21,23 +21,32 @@ from quorate.language.declarations import Declaration, Record, Var
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.timers import nested_declarations
-from quorate.language.types import BagType, SeqType, SetType, Type
+from quorate.language.types import UNBOUNDED, BagType, SeqType, SetType, Type
 from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_
 
 SHRINKING_UPDATES = ("discard", "pop", "clear")
 
 
 def capacity_failures(build: ModelBuild, parameterized: ir.System) -> Iterator[PossibleFailure]:
-    """Yield the first write to each variable that may exceed a capacity that the proof does not encode."""
-    system, seen = build.system(()), set[int]()
-    for action in system.actions:
-        for node in walk_ir(action.body):
-            if isinstance(node, ir.Store | ir.Update) and (index := node.target.variable) not in seen:
-                name, kind = parameterized.variables[index]
-                if _may_exceed_capacity(node, kind):
-                    seen.add(index)
-                    span = system.sites[node.site].span if isinstance(node, ir.Update) else None
-                    yield PossibleFailure(action.name, "capacity", span, name)
+    """Yield the first write to each variable that may exceed a capacity that the proof does not encode.
+
+    The records that a step builds are checked together with any variable. If there is none, yield the first record.
+    """
+    seen = set[int]()
+    records: list[PossibleFailure] = []
+    for system in (build.system(()), compile_inits(build.model)):
+        for action in system.actions:
+            for node in walk_ir(action.body):
+                if isinstance(node, ir.Make) and any(map(_has_capacity, _nested_types(node.type))):
+                    records.append(PossibleFailure(action.name, "capacity", None, node.type.describe()))
+                if isinstance(node, ir.Store | ir.Update) and (index := node.target.variable) not in seen:
+                    name, kind = parameterized.variables[index]
+                    if _may_exceed_capacity(node, kind):
+                        seen.add(index)
+                        span = system.sites[node.site].span if isinstance(node, ir.Update) else None
+                        yield PossibleFailure(action.name, "capacity", span, name)
+    if not seen:
+        yield from records[:1]
 
 
 def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type) -> bool:
@@ -47,7 +56,7 @@ def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type) -> bool:
         return bool(bounded) and not (isinstance(write.value, ir.Display) and not write.value.elements)
     if write.operator in SHRINKING_UPDATES:
         return False
-    is_unbounded = any(isinstance(part, SeqType) and part.max_len >= UNBOUNDED_LENGTH for part in _nested_types(kind))
+    is_unbounded = any(isinstance(part, SeqType) and part.max_len == UNBOUNDED for part in _nested_types(kind))
     is_encoded = write.operator == "append" and len(bounded) == 1 and not is_unbounded
     return bool(bounded) and not is_encoded
 
@@ -72,9 +81,11 @@ def overflow_conditions(
     for growth in growths:
         node = growth.node
         if isinstance(node, ir.Make):
-            if not any(map(_has_capacity, _nested_types(node.type))):
+            if not node.type.has_unenforced_capacity and not any(map(_has_capacity, _nested_types(node.type))):
                 continue
-            records = theory.params.records_of(node.type)
+            records = [
+                entry for entry in theory.params.resolver.declarations_of(node.type) if isinstance(entry, Record)
+            ]
             exceeded = (
                 or_(*(_exceeds_in_record(theory, record, growth.value) for record in records)) if records else True
             )
@@ -143,6 +154,6 @@ def _is_bounded(theory: ModelTheory, declared: Declaration) -> bool:
     """Return True if the declaration or a part of it has a capacity. A set's parameterized type omits its capacity."""
     return (
         getattr(declared, "capacity", None) is not None
-        or any(map(_has_capacity, _nested_types(theory.params.type(declared))))
+        or any(map(_has_capacity, _nested_types(theory.params.resolver.type(declared))))
         or any(_is_bounded(theory, part) for part in nested_declarations(declared))
     )

@@ -18,7 +18,6 @@ from quorate.analyses.prove.parameterized.scalar_encodings import (
     product_of_shapes,
 )
 from quorate.analyses.prove.parameterized.sequences import in_bounds, sequence_of
-from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
 from quorate.analyses.prove.parameterized.values import (
     ELEMENT_SUFFIX,
     SymbolicSeq,
@@ -29,11 +28,11 @@ from quorate.analyses.prove.parameterized.values import (
     ite,
     to_term,
 )
-from quorate.language.types import BagType, BoolType, IntType, MapType, SeqType, SetType, Type
+from quorate.language.types import UNBOUNDED, BagType, BoolType, IntType, MapType, SeqType, SetType, Type
 from quorate.smt.terms import BoolTerm, and_, implies, or_
 
-UNBOUNDED_COUNT = IntType(0, 2**61)
-"""The type of message multiplicities in a bag and of the lengths of unbounded sequences."""
+UNBOUNDED_COUNT = IntType(0, UNBOUNDED)
+"""The type of message multiplicities in a bag."""
 MAX_UNROLLED_LENGTH = 2
 """The longest sequence in a message, key or element that is split into one case per length."""
 
@@ -149,10 +148,7 @@ class FirstOrderSeq(FirstOrderCollection):
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
         """Return a sequence with arbitrary elements and any length that its type allows."""
-        max_len = self.kind.max_len
-        length = self.theory.encoding(UNBOUNDED_COUNT if max_len >= UNBOUNDED_LENGTH else IntType(0, max_len)).unknown(
-            f"{name}#", keys
-        )
+        length = self.theory.encoding(IntType(0, self.kind.max_len)).unknown(f"{name}#", keys)
         return SymbolicSeq(length, lambda i: self.element.unknown(f"{name}{ELEMENT_SUFFIX}", (*keys, to_term(i))))
 
     def initial(self, init: Any) -> Value:

@@ -19,7 +19,7 @@ from quorate.analyses.prove.parameterized.cardinality import (
 from quorate.analyses.prove.parameterized.fifo_channels import find_queues, queued_messages
 from quorate.analyses.prove.parameterized.instantiation_hints import for_all_offsets
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH, SymbolicParameters
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.unordered_comprehensions import UnorderedList
 from quorate.analyses.prove.parameterized.values import (
     SymbolicSeq,
@@ -106,8 +106,21 @@ class ParameterizedEvaluator(SymbolicExecutor):
 
     def evaluate(self, node: ir.Expr) -> Value:
         if isinstance(node, ir.Make):
-            return tuple(self.storable(field) for field in node.fields)
+            fields = tuple(self.storable(field) for field in node.fields)
+            self.check_capacities(node, fields)
+            return fields
         return super().evaluate(node)
+
+    def check_capacities(self, node: ir.Make, fields: Sequence[Value]) -> None:
+        """Record that building a record fails if a field exceeds its declared capacity."""
+        record: Any = node.type
+        for kind, value in zip(record.fields.values(), fields, strict=True):
+            if not kind.has_unenforced_capacity:
+                continue
+            if any(part.has_unenforced_capacity for part in kind.parts):
+                raise CannotEncode(f"unsupported construction of {record.describe()}, which nests a capacity")
+            size = count_to_term(self.theory, self._length(kind, value))
+            self.fail_if(int_lt(self.params.term(kind.unenforced_capacity), size), 0)
 
     def eval_const(self, node: ir.Const) -> Value:
         if node.source is not None and self.params.is_symbolic(node.source):
@@ -131,6 +144,8 @@ class ParameterizedEvaluator(SymbolicExecutor):
     def eval_index(self, node: ir.Index) -> Value:
         container, index = self.evaluate(node.container), self.storable(node.index)
         if isinstance(node.container.type, MapType):
+            if node.container.type.key_type.has_unenforced_capacity:
+                raise CannotEncode("unsupported lookup in a map whose keys have a length that depends on a parameter")
             return container(index)
         return container.at(self.checked_index(container, index, original_type(node.index), node.site))
 
@@ -171,6 +186,8 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 return occurrences if isinstance(kind, BagType) else CountExpr((([], occurrences, 1),))
             case "len":
                 return self._length(kind, values[0])
+            case "full" if kind.element.has_unenforced_capacity:
+                raise CannotEncode(f"unsupported set of all values of {kind.element.describe()}")
             case "full" if isinstance(kind.element, IntType):
                 # The set may later be converted to a wider element type.
                 return self.theory.encoding(kind.element).in_range
@@ -433,7 +450,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                     return self._unordered_list(node)
                 first, last = 0, source.length
                 max_len = node.type.max_len  # type: ignore[attr-defined]
-                if max_len < min(container.type.max_len, UNBOUNDED_LENGTH):
+                if max_len < container.type.max_len:
                     self.fail_if(int_lt(max_len, last), node.site)
             case ir.AllOf(IntType() as kind):
                 first, last = params.term(kind.bounds[0]), sequences.int_add(params.term(kind.bounds[1]), 1)
@@ -520,6 +537,8 @@ def _to_count(value: Any) -> CountExpr:
 def _is_enumerable(theory: ModelTheory, kind: Type) -> bool:
     """Return True if a quantifier over the type ranges over well-typed values only. The sort of a map, bag or long
     sequence also has elements whose contents are out of range."""
+    if kind.has_unenforced_capacity:
+        return False
     if isinstance(kind, MapType | BagType) or (isinstance(kind, SeqType) and not theory.encoding(kind).is_short):
         return False
     return all(_is_enumerable(theory, part) for part in kind.parts)

@@ -6,6 +6,7 @@ The method is incomplete: a failed proof shows neither that a property is violat
 from __future__ import annotations
 
 import dataclasses
+import itertools
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -17,14 +18,16 @@ import z3
 from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
 from quorate.analyses.prove.induction import ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
+from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
-from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
+from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
 from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, LoadError
+from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.parameterized import LemmaNotEncodable, ProofGap
 from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInductive
 from quorate.data.results import PropertyResult
@@ -122,7 +125,15 @@ def prove_parameterized(
     """
     names = tuple(parameters)
     attempt = partial(
-        _attempt_proof, build, goals, lemmas, query_time=query_time, workers=workers, stopped=stopped, report=report
+        _attempt_proof,
+        build,
+        goals,
+        lemmas,
+        names,
+        query_time=query_time,
+        workers=workers,
+        stopped=stopped,
+        report=report,
     )
     symbolic = [*names, *node_count_parameters(build.model)]
     if any(lemma.uses is not None for lemma in lemmas):
@@ -146,10 +157,13 @@ class _ParameterizedModel:
 
     @cached_property
     def diagnostics(self) -> tuple[dict[Property, Diagnostic | None], tuple[Diagnostic, ...]]:
-        """The encoding error (or None) of each property, and the encoding errors of the actions and initial states."""
+        """The encoding error (or None) of each property, and those of the declarations and steps."""
         solver = self._solver
         by_property = {prop: solver.property_error(number) for number, prop in enumerate(solver.properties)}
-        return by_property, tuple(solver.step_errors())
+        return by_property, (
+            *history_restrictions(self._arguments[0].model, solver.theory.params),
+            *solver.step_errors(),
+        )
 
     @cached_property
     def supported_solver(self) -> ParameterizedSolver:
@@ -162,6 +176,7 @@ def _attempt_proof(
     build: ModelBuild,
     goals: Sequence[Property],
     lemmas: Sequence[Property],
+    claimed: tuple[str, ...],
     names: tuple[str, ...],
     *,
     query_time: float,
@@ -169,14 +184,14 @@ def _attempt_proof(
     stopped: Callable[[], bool],
     report: Callable[[str], None],
 ) -> ParameterizedResult:
-    """Try to prove `goals` with exactly the parameters in `names` symbolic."""
+    """Try to prove `goals` with the parameters `names` symbolic. Only those in `claimed` are reported as free."""
     properties = list(dict.fromkeys([*goals, *lemmas]))
     try:
         encoded = _ParameterizedModel(build, properties, names)
     except LoadError as error:
         # This raises if the model does not compile at its concrete parameter values either.
         build.system(properties)
-        return ParameterizedResult(names, unsupported=error.diagnostics)
+        return ParameterizedResult(names, unsupported=tuple(d for d in error.diagnostics if d.severity == "error"))
     property_errors, step_errors = encoded.diagnostics
     unsupported = (*step_errors, *(reason for goal in goals if (reason := property_errors[goal]) is not None))
     supported = [prop for prop in properties if property_errors[prop] is None]
@@ -194,10 +209,15 @@ def _attempt_proof(
     if gaps:
         left_out = [(prop, error) for prop, error in property_errors.items() if error is not None and prop not in goals]
         gaps = (*(LemmaNotEncodable(prop.name, error.message) for prop, error in left_out), *gaps)
+    assumptions = ProofAssumptions()
     if proven:
+        if not no_failure.failures:
+            initial = itertools.islice(solver.initial_failures(query_time), 1)
+            no_failure = dataclasses.replace(no_failure, failures=tuple(initial))
         no_failure = _prove_capacities(build, solver, prover, no_failure)
-        validate_encoding(solver, build.model, sorted(prover.proved_properties()))
-    assumptions = _collect_assumptions(solver, names, proven, no_failure) if proven else ProofAssumptions()
+        scope = derive_scope(build.model, solver.theory.params, claimed)
+        assumptions = _collect_assumptions(solver, names, proven, no_failure, scope)
+        validate_encoding(solver, build.model, sorted(prover.proved_properties()), assumptions=assumptions)
     explainer = ProofExplainer(prover, ())
     proved = assumptions.annotate_all(prover.result(goal, explainer) for goal in proven)
     used = {name for result in proved if result.proof is not None for name in result.proof.lemmas}
@@ -226,11 +246,11 @@ def _prove_capacities(
 
 
 def _collect_assumptions(
-    solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof
+    solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof, scope: ProofScope
 ) -> ProofAssumptions:
     """Return a parameterized proof's assumptions, including only the constraints needed to show that no step fails."""
     system = solver.system
     clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in safety.clauses]
     proved = [system.properties[goal] for goal in goals]
     bounds = proof_bounds(solver.model, system, free, proved, clauses, solver.network_limits)
-    return ProofAssumptions(bounds, safety.failures)
+    return ProofAssumptions(bounds, safety.failures, scope)

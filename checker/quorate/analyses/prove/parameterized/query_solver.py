@@ -10,27 +10,29 @@ import dataclasses
 import functools
 import itertools
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from functools import partial
 from typing import Any, assert_never
 
 import z3
 
-from quorate.analyses.prove.assumptions import constraint_clauses
+from quorate.analyses.prove.assumptions import constraint_clauses, possible_failure
 from quorate.analyses.prove.parameterized import instantiation_hints
 from quorate.analyses.prove.parameterized.capacities import overflow_conditions
 from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.hypothesis_selection import HypothesisSelector
 from quorate.analyses.prove.parameterized.network_limits import find_network_limits
+from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
-from quorate.analyses.prove.parameterized.symbolic_parameters import parameterize_build
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.analyses.prove.queries import Query, QueryAnswer, unknown_reason, validity_status
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import Diagnostic
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp
+from quorate.data.results import PossibleFailure
 from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
 from quorate.smt.encoding import unsupported_diagnostic
@@ -66,11 +68,12 @@ class ParameterizedSolver:
     Raises LoadError if a declaration cannot be encoded, and ParameterError if a name is not an integer parameter."""
 
     def __init__(self, build: ModelBuild, properties: Sequence[Property], free: Sequence[str]) -> None:
-        self.build, params = build.cached(parameterize_build, tuple(free))
+        self.build, resolver = build.cached(parameterize_build, tuple(free))
         self.model, self.properties = self.build.model, tuple(properties)
         self.system = self.build.system(properties)
         self.selector = HypothesisSelector(build, self.properties)
-        self.theory = ModelTheory(params)
+        self.inits = compile_inits(self.model)
+        self.theory = ModelTheory(SymbolicParameters(resolver))
         self.before = [self.theory.encoding(kind).unknown(name) for name, kind in self.system.variables]
         self.network_limits = find_network_limits(self.model, self.system, free)
         self.max_seconds = MAX_SECONDS
@@ -133,7 +136,7 @@ class ParameterizedSolver:
     def initial_steps(self) -> tuple[ParameterizedStep, ...]:
         """The initial states: one step per `@init` method, or a single step to the declared initial values."""
         declared = [self._declared_value(name) for name in self.model.variables]
-        inits = compile_inits(self.model)
+        inits = self.inits
         if not inits.actions:
             return (ParameterizedStep(True, declared),)
         return tuple(encode_action(self.theory, inits, number, declared, {}) for number in range(len(inits.actions)))
@@ -235,13 +238,26 @@ class ParameterizedSolver:
             core.update(answer.core)
         return dataclasses.replace(answer, core=tuple(sorted(core)))
 
+    def initial_failures(self, seconds: float) -> Iterator[PossibleFailure]:
+        """Yield each way in which an `@init` method, or a constraint on an initial state, may fail."""
+        query = Query("no failure", -1, seconds=seconds)
+        names = [init.name for init in self.inits.actions] or ["init"]
+        for name, step in zip(names, self.initial_steps, strict=True):
+            # A constraint's sites are numbered in another system than those of an `@init` method.
+            for system, failures in ((self.inits, step.failures), (self.system, self._constraint_failures(step))):
+                for site, fails in _group_by_site(failures).items():
+                    if self._rule_out(fails, {}, set(), query, time.perf_counter()).status != "yes":
+                        yield possible_failure(system, name, site)
+
     def prove_capacity(self, variable: str, hypotheses: Sequence[int], seconds: float) -> set[int] | None:
         """Prove that no step exceeds a capacity in `variable`. Return the hypotheses used, or None without a proof."""
         core, query = set[int](), Query("no failure", -1, seconds=seconds, strategies=(True,))
-        assumed = {number: self.hypothesis(number) for number in hypotheses}
-        for action in range(len(self.system.actions)):
-            growths = self.transition(action).growths
-            for overflows in overflow_conditions(self.theory, self.model, self.system, growths, variable):
+        invariants = {number: self.hypothesis(number) for number in hypotheses}
+        steps = [(self.transition(action), invariants) for action in range(len(self.system.actions))]
+        # No invariant holds before an initial step.
+        steps += [(step, {}) for step in self.initial_steps]
+        for step, assumed in steps:
+            for overflows in overflow_conditions(self.theory, self.model, self.system, step.growths, variable):
                 answer = self._rule_out(overflows, assumed, core, query, time.perf_counter())
                 if answer.status != "yes":
                     return None
@@ -265,14 +281,14 @@ class ParameterizedSolver:
 
     def _failure_conditions(self, action: int) -> dict[int | None, BoolTerm]:
         """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""
-        step, by_site = self.transition(action), dict[int | None, BoolTerm]()
+        step = self.transition(action)
+        return _group_by_site((*step.failures, *self._constraint_failures(step)))
+
+    def _constraint_failures(self, step: ParameterizedStep) -> list[tuple[int | None, BoolTerm]]:
         evaluator = ParameterizedEvaluator(self.theory, self.system, [step.after, step.after])
         for constraint in self.system.constraints:
             evaluator.evaluate(constraint.condition)
-        for site, fails in (*step.failures, *((site, and_(step.enabled, fault)) for site, fault in evaluator.faults)):
-            if fails is not False:
-                by_site[site] = or_(by_site.get(site, False), exists(free_variables(fails), fails))
-        return by_site
+        return [(site, and_(step.enabled, fault)) for site, fault in evaluator.faults]
 
     @functools.cached_property
     def _constraints(self) -> dict[int, BoolTerm]:
@@ -353,6 +369,14 @@ class ParameterizedSolver:
             # Split cases in formula order, as Boogie does.
             solver.set(mbqi=False, auto_config=False, case_split=3)
         return solver
+
+
+def _group_by_site(failures: Iterable[tuple[int | None, BoolTerm]]) -> dict[int | None, BoolTerm]:
+    by_site: dict[int | None, BoolTerm] = {}
+    for site, fails in failures:
+        if fails is not False:
+            by_site[site] = or_(by_site.get(site, False), exists(free_variables(fails), fails))
+    return by_site
 
 
 def _encoding_error(encode: Callable[[], Any]) -> CannotEncode | None:

@@ -26,11 +26,10 @@ from quorate.analyses.prove.parameterized.loops import (
     write_keys,
 )
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
 from quorate.analyses.prove.parameterized.values import SymbolicSeq, TaggedRecord, Value, for_all, ite, memoize_last
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType
+from quorate.language.types import UNBOUNDED, BagType, MapType, RecordType, SeqType, SetType
 from quorate.smt.terms import BoolTerm, and_, bool_ite, int_lt, not_, or_
 from quorate.smt.values import CannotEncode
 
@@ -119,11 +118,9 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             case _:
                 super().exec_statement(node)
 
-    def evaluate(self, node: ir.Expr) -> Value:
-        value = super().evaluate(node)
-        if isinstance(node, ir.Make):
-            self._record_growth(node, value)
-        return value
+    def check_capacities(self, node: ir.Make, fields: Sequence[Value]) -> None:
+        # In a step, capacities are a separate obligation, so that the transition formula stays small.
+        self._record_growth(node, fields)
 
     def _record_growth(
         self, node: ir.Store | ir.Update | ir.Make, value: Value, old: Value = None, has_room: BoolTerm = False
@@ -251,7 +248,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
 
     def _update_sequence(self, kind: SeqType, node: ir.Update, old: SymbolicSeq, arguments: list[Value]) -> SymbolicSeq:
         if node.operator == "append":
-            if kind.max_len < UNBOUNDED_LENGTH:
+            if kind.max_len != UNBOUNDED:
                 self.fail_if(not_(int_lt(old.length, kind.max_len)), node.site)
             return sequences.append(old, arguments[0])
         if node.operator == "pop":

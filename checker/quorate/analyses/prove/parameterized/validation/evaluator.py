@@ -52,6 +52,7 @@ class FormulaEvaluator(ABC):
         """The number of evaluation steps so far, a deterministic measure of time."""
         self.work_limit = math.inf
         """The amount of `work` at which evaluation raises SampleUndecided."""
+        self.max_interval_length = MAX_INTERVAL_LENGTH
         self.memo: dict[Any, Any] = {}
 
     @abstractmethod
@@ -116,7 +117,7 @@ class FormulaEvaluator(ABC):
             candidates = self.candidates(body, polarity, len(sorts) - 1, env + (None,) * len(sorts))
             if isinstance(candidates, set):
                 values, is_complete = sorted(candidates, key=hash if sorts[0] == "Int" else repr), True
-            elif candidates is not None and candidates[1] - candidates[0] <= MAX_INTERVAL_LENGTH:
+            elif candidates is not None and candidates[1] - candidates[0] <= self.max_interval_length:
                 values, is_complete = range(int(candidates[0]), int(candidates[1]) + 1), True
         for value in values:
             yield from self.solutions(sorts[1:], body, polarity, (*env, value))

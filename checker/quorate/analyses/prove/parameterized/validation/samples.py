@@ -77,17 +77,20 @@ def instance_of_size(model: Model, free: Sequence[str], size: int, random: Rando
 class InstanceSampler:
     """A sampler of the states and steps of one instance. `work` estimates its cost in evaluation steps."""
 
-    def __init__(self, model: Model, random: BiasedRandom) -> None:
+    def __init__(self, model: Model, random: BiasedRandom, starts: int = 4) -> None:
+        """Sample up to `starts` initial states."""
         self.model, self.random, self.work = model, random, 0
         self._actions = {action.name: action for action in model.actions}
         self.failing_steps: dict[int, tuple[State, Transition]] = {}
         """The first failing step that `sample_step` found for each action, keyed by `id(action)`."""
         self.initial_steps: list[Transition] = []
+        self.init_failure: LoadError | None = None
         try:
             attempts = itertools.islice(model.initial_transitions(random), 40)
-            self.initial_steps += itertools.islice((start for start in attempts if start.state is not None), 4)
-        except LoadError:
-            pass  # the search reports an @init that fails for some arguments
+            self.initial_steps += itertools.islice((start for start in attempts if start.state is not None), starts)
+        except LoadError as error:
+            # An error with diagnostics means that a variable stays unassigned, which the encoding allows for.
+            self.init_failure = None if error.diagnostics else error
         self.states = [start.state for start in self.initial_steps if start.state is not None]
         self.states += [self._random_state() for _ in range(3)]
 

@@ -8,6 +8,7 @@ from typing import Any
 
 import z3
 
+from quorate.analyses.prove.parameterized.parametric_model import declared_parameters
 from quorate.analyses.prove.parameterized.scalar_encodings import CONTENTS_PREFIX
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.validation.evaluator import (
@@ -53,7 +54,8 @@ class FiniteStructure(FormulaEvaluator):
     def set_instance(self, model: Model, types: Iterable[tuple[Type, Type]]) -> None:
         """Switch to an instance of the model. `types` pairs each type of the encoding with its concrete type."""
         self._parameters = {
-            str(symbol): model.parameters_in_use[name] for name, symbol in self.world.params.symbols.items()
+            str(symbol): declared_parameters(model)[name].resolve(model.parameters_in_use)
+            for name, symbol in self.world.params.symbols.items()
         }
         self._types, self._domains, pending = {}, {}, list(types)
         while pending:

@@ -8,21 +8,27 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any, NoReturn
 
+from quorate.analyses.prove.assumptions import ProofAssumptions
 from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep
-from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
+from quorate.analyses.prove.parameterized.validation.evaluator import MAX_INTERVAL_LENGTH, SampleUndecided
+from quorate.analyses.prove.parameterized.validation.large_instances import (
+    MAX_COST,
+    BoundaryRandom,
+    large_assignments,
+    large_instance,
+)
 from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom, InstanceSampler, instance_of_size
 from quorate.analyses.prove.parameterized.validation.structure import FiniteStructure
 from quorate.analyses.prove.parameterized.validation.terms import TermNode
 from quorate.analyses.prove.parameterized.validation.value_correspondence import ValueView
 from quorate.analyses.prove.parameterized.values import exists, free_variables
 from quorate.compiler import ir
-from quorate.compiler.compile import compile_inits
 from quorate.compiler.lowering.bodies import stored_variable_types
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
@@ -38,6 +44,10 @@ RETRY_SIZES = (3, 2, 1)
 """The node counts at which actions and invariants that were never compared are retried."""
 WORK_BUDGET = 60_000
 """The budget in evaluation steps (about 0.1 s). Counting steps makes every run check the same samples."""
+LARGE_WORK_BUDGET = 600_000
+"""The further budget for large instances, which a model without large constants does not use."""
+LARGE_STARTS = 12
+"""The number of initial states to try in a large instance. Only a few are compared with the encoding."""
 WORK_PER_CHECK = 20_000
 STATES_PER_ROUND = 8
 STEP_ATTEMPTS, RETRY_ATTEMPTS = 12, 30
@@ -48,13 +58,20 @@ MAX_PROBES = 32
 
 
 def validate_encoding(
-    solver: ParameterizedSolver, model: Model, goals: Sequence[int], *, seed: int = 0, budget: int = WORK_BUDGET
+    solver: ParameterizedSolver,
+    model: Model,
+    goals: Sequence[int],
+    *,
+    assumptions: ProofAssumptions | None = None,
+    seed: int = 0,
+    budget: int = WORK_BUDGET,
 ) -> Counter[str]:
     """Test the encoding of `model` and of the properties indexed by `goals`. Raises InternalError on a mismatch.
 
-    Returns the number of comparisons for each subject, such as "action send" or "axioms".
+    The `assumptions` that a proof reports, if given, must account for every sampled instance that does not load or
+    whose `@init` fails. Returns the number of comparisons for each subject, such as "action send" or "axioms".
     """
-    validator = EncodingValidator(solver, goals, BiasedRandom(seed), budget)
+    validator = EncodingValidator(solver, goals, BiasedRandom(seed), budget, assumptions)
     free, rounds = list(solver.theory.params.symbols), 0
     for size in itertools.chain.from_iterable(itertools.repeat(ROUND_SIZES, max(1, budget // WORK_BUDGET))):
         if rounds >= REQUIRED_ROUNDS and validator.structure.work > budget:
@@ -70,6 +87,7 @@ def validate_encoding(
             and (instance := instance_of_size(model, free, size, validator.random)) is not None
         ):
             validator.check_uncovered(instance)
+    validator.run_large_rounds(model, BoundaryRandom(seed))
     return validator.counts
 
 
@@ -78,22 +96,58 @@ class EncodingValidator:
 
     model: Model
 
-    def __init__(self, solver: ParameterizedSolver, goals: Sequence[int], random: BiasedRandom, budget: int) -> None:
+    def __init__(
+        self,
+        solver: ParameterizedSolver,
+        goals: Sequence[int],
+        random: BiasedRandom,
+        budget: int,
+        assumptions: ProofAssumptions | None,
+    ) -> None:
+        self.assumptions = assumptions
         self.solver, self.goals, self.random, self.budget = solver, goals, random, budget
         self.world, self.structure = solver.theory, FiniteStructure(solver.theory)
         self.counts: Counter[str] = Counter()
         self._kinds = [kind for _, kind in solver.system.variables]
         self._before = list(map(self.structure.declare, self._kinds, solver.before))
-        self._inits = compile_inits(solver.model).actions
+        self._inits = solver.inits.actions
         self._cache: dict[Any, Any] = {}
         self._invariants = [goal for goal in goals if solver.properties[goal].kind == "invariant"]
         self._next_invariant = itertools.cycle(self._invariants)
 
-    def run_round(self, model: Model) -> None:
+    def run_large_rounds(self, model: Model, random: BoundaryRandom) -> None:
+        """Run a round just beyond each constant of the model, while the budget for large instances lasts."""
+        self.random = random
+        self.budget = self.structure.work + LARGE_WORK_BUDGET
+        for size, values in large_assignments((self.solver.system, self.solver.inits), self.world.params.resolver):
+            if self.structure.work > self.budget:
+                return
+            instance = large_instance(model, values)
+            if instance is None:
+                self._check_excluded(model, values)
+                continue
+            random.size = size
+            self.structure.max_interval_length = MAX_INTERVAL_LENGTH + min(size, MAX_COST)
+            self.run_round(instance, starts=LARGE_STARTS)
+            self.counts["large instances"] += 1
+
+    def _check_excluded(self, model: Model, values: Mapping[str, int]) -> None:
+        """Check that the reported scope does not cover parameter values at which the model does not load."""
+        if self.assumptions is None or self.assumptions.scope.conditions:
+            return
+        ranges = {entry.name: entry for entry in self.assumptions.scope.free}
+        if all(name in ranges and value in ranges[name] for name, value in values.items()):
+            message = f"the scope of a proof includes {values}, where {type(model).__name__} does not load"
+            raise InternalError(message, hint=BUG_REPORT_HINT)
+
+    def run_round(self, model: Model, starts: int = 4) -> None:
         """Check the initial states, one step of each action, and the properties and axioms in sampled states."""
-        self.model, samples = model, InstanceSampler(model, self.random)
+        self.model = model
+        samples = InstanceSampler(model, self.random, starts)
+        if samples.init_failure is not None and self.assumptions is not None and not self.assumptions.failures:
+            self._raise_mismatch(f"{samples.init_failure}, although no step was found to fail", None)
         self.structure.set_instance(model, self._types())
-        for start in samples.initial_steps:
+        for start in samples.initial_steps[:4]:
             self._check_initial_step(start)
         for index, action in enumerate(self.solver.system.actions):
             if (sample := samples.sample_step(action, STEP_ATTEMPTS)) is not None:

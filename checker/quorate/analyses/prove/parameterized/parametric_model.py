@@ -1,0 +1,337 @@
+"""A model whose node counts and integer bounds are free parameters. It can be compiled, but not run.
+
+No type of such a model has a stand-in size. A size that depends on a free parameter is represented by `UNBOUNDED`,
+which is a true upper bound, so the compiler's range analysis stays valid at every size.
+
+This module does not import z3, because `check` needs it to look up cached proofs.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.ops import OPERATORS
+from quorate.data.errors import Diagnostic, LoadError, ParameterError
+from quorate.language.actions import ActionDeclaration
+from quorate.language.collections import Bag, Map, Seq, Set
+from quorate.language.declarations import Declaration, Int, Node, RecordConstant, Resolver
+from quorate.language.model import Model
+from quorate.language.networks import Network, _fifo_type
+from quorate.language.params import (
+    BinaryExpression,
+    Constant,
+    Expression,
+    Param,
+    ScaledCapacity,
+    evaluate_constant,
+    unknown_parameter,
+)
+from quorate.language.source.locations import find_declaration
+from quorate.language.types import (
+    UNBOUNDED,
+    WIDE_INT,
+    BagType,
+    EndlessType,
+    IntType,
+    MapType,
+    NetworkType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+    version_types,
+)
+
+OPERATOR_BY_FUNCTION = {row.python: row for row in OPERATORS.values()}
+
+
+class ParametricIntType(IntType):
+    """An integer type with a bound that depends on a free parameter. `lo` and `hi` are its widest bounds."""
+
+    def __init__(self, declared: Int, lo: int, hi: int) -> None:
+        super().__init__(lo, hi)
+        self._declared = declared.lo, declared.hi
+
+    @property
+    def bounds(self) -> tuple[int | Expression, int | Expression]:
+        return self._declared
+
+    def key(self) -> tuple[Any, ...]:
+        # Bounds with the same source text are interchangeable.
+        return tuple(map(str, self._declared))
+
+    def describe(self) -> str:
+        lo, hi = self._declared
+        return f"{lo}..{hi}"
+
+
+class ParametricNodeType(NodeType):
+    """A node type whose `size` is an expression over free parameters."""
+
+    def __init__(self, declared: Node) -> None:
+        super().__init__(UNBOUNDED, symmetric=declared.symmetric, prefix=declared.prefix or "n")
+        self._size = declared.n
+
+    @property
+    def size(self) -> int | Expression:
+        return self._size
+
+    def key(self) -> tuple[Any, ...]:
+        return (str(self._size), self.name, self.symmetric)
+
+    def describe(self) -> str:
+        # The encoder names a sort after this text, so types of different sizes must not share it.
+        return self.name or f"Node({self._size})"
+
+
+@dataclass(frozen=True)
+class LoadCondition:
+    """A condition `smaller <= larger` on the free parameters, without which the `declaration` is invalid."""
+
+    smaller: int | Expression
+    larger: int | Expression
+    declaration: str
+
+
+class ParametricResolver(Resolver):
+    """A type resolver that keeps the `free` parameters symbolic, and collects the `conditions` on their values."""
+
+    is_concrete = False
+
+    def __init__(self, values: dict[str, Constant], free: dict[str, Param]) -> None:
+        super().__init__(values)
+        self.free = free
+        self.conditions: list[LoadCondition] = []
+        self.declaration = ""
+        """The name of the declaration that is being resolved."""
+        for name, param in free.items():
+            self.require(self.minimum(name), param)
+            self.require(param, WIDE_INT.hi)
+
+    def require(self, smaller: int | Expression, larger: int | Expression) -> None:
+        """Record that the model loads only if `smaller <= larger`.
+
+        The solver knows nothing else about the parameters, and a proof's scope is derived from the same list.
+        """
+        for side in (smaller, larger):
+            if (problem := self.why_undefined(side)) is not None:
+                raise ParameterError(problem)
+        if self.is_symbolic(smaller) or self.is_symbolic(larger):
+            self.conditions.append(LoadCondition(smaller, larger, self.declaration))
+
+    # -- constants
+
+    def minimum(self, name: str) -> int:
+        declared = self.free[name].minimum
+        return WIDE_INT.lo if declared is None else declared
+
+    def is_symbolic(self, constant: Any) -> bool:
+        """Return True if the constant depends on a free parameter."""
+        if isinstance(constant, BinaryExpression):
+            return self.is_symbolic(constant.left) or self.is_symbolic(constant.right)
+        if isinstance(constant, ScaledCapacity):
+            return any(name in self.free for name in constant.counts)
+        return isinstance(constant, Param) and constant.name in self.free
+
+    def why_undefined(self, constant: int | Expression) -> str | None:
+        """Return why a constant is not an arithmetic term over the free parameters, or None if it is one."""
+        if not self.is_symbolic(constant) or isinstance(constant, Param):
+            return None
+        if not isinstance(constant, BinaryExpression) or constant.function not in OPERATOR_BY_FUNCTION:
+            return f"{constant} depends on a free parameter in a way that proofs do not support"
+        problem = self.why_undefined(constant.left) or self.why_undefined(constant.right)
+        if problem is None and OPERATOR_BY_FUNCTION[constant.function].fault_kind is not None:
+            lowest, highest = self.constant_bounds(constant.right)
+            return f"the divisor in {constant} may be 0" if lowest <= 0 <= highest else None
+        return problem
+
+    def constant_bounds(self, value: int | Expression) -> tuple[int, int]:
+        if not self.is_symbolic(value):
+            return super().constant_bounds(value)
+        if isinstance(value, BinaryExpression):
+            interval = OPERATOR_BY_FUNCTION[value.function].interval
+            assert interval is not None
+            return interval(self.constant_bounds(value.left), self.constant_bounds(value.right))
+        if isinstance(value, ScaledCapacity):
+            return value.declared, WIDE_INT.hi
+        assert isinstance(value, Param)
+        return self.minimum(str(value.name)), WIDE_INT.hi
+
+    def resolve_int(self, value: Any, role: str) -> int:
+        if self.is_symbolic(value):
+            raise ParameterError(f"{role} must not depend on a free parameter, but is {value}")
+        return super().resolve_int(value, role)
+
+    # -- types, which have no size limits here because their values are never enumerated
+
+    def type(self, declaration: Declaration) -> Type:
+        entry = self._cache.get(id(declaration))
+        if entry is None:
+            kind = self._build_type(declaration)
+            entry = self._cache[id(declaration)] = declaration, kind.with_name(kind.name or declaration.name)
+        return entry[1]
+
+    def declarations_of(self, kind: Type) -> list[Declaration]:
+        """Return the declarations that were resolved to `kind`."""
+        return [declaration for declaration, resolved in self._cache.values() if resolved == kind]
+
+    def resolved_types(self) -> list[Type]:
+        return [resolved for _, resolved in self._cache.values()]
+
+    def _build_type(self, declaration: Declaration) -> Type:
+        match declaration:
+            case Node() if self.is_symbolic(declaration.n):
+                self.require(1, declaration.n)
+                return ParametricNodeType(declaration)
+            case Map():
+                return MapType(self.type(declaration.key_type), self.type(declaration.value_type))
+            case Set():
+                return self._with_capacity(SetType(self.type(declaration.element)), declaration.capacity)
+            case Bag():
+                return self._with_capacity(BagType(self.type(declaration.element), UNBOUNDED), declaration.capacity)
+            case Seq() if self.is_symbolic(declaration.max_len):
+                return self._with_capacity(SeqType(self.type(declaration.element), UNBOUNDED), declaration.max_len)
+            case Network():
+                return self._build_network_type(declaration)
+        return declaration.resolve(self)
+
+    def _build_network_type(self, declaration: Network) -> Type:
+        messages: Any = tuple(self.type(message) for message in declaration.messages)
+        union = UnionType(messages)
+        form = "fifo" if declaration.chosen_order(self) == "fifo" else declaration.form
+        contents: Type
+        if form == "fifo":
+            contents = _fifo_type(messages, union, UNBOUNDED)
+        else:
+            contents = SetType(union) if form == "set" else BagType(union, UNBOUNDED)
+        network = NetworkType(messages, form, contents, loss=declaration.loss and form != "set")
+        return self._with_capacity(network, declaration.capacity)
+
+    def _with_capacity(self, kind: Type, capacity: int | Expression | None) -> Type:
+        if capacity is not None:
+            self.require(0, capacity)
+        kind.unenforced_capacity = capacity
+        return kind
+
+    def int_type(self, declaration: Int) -> IntType:
+        if not self.is_symbolic(declaration.lo) and not self.is_symbolic(declaration.hi):
+            return super().int_type(declaration)
+        self.require(declaration.lo, declaration.hi)
+        self.require(WIDE_INT.lo, declaration.lo)
+        self.require(declaration.hi, WIDE_INT.hi)
+        lo = max(self.constant_bounds(declaration.lo)[0], WIDE_INT.lo)
+        hi = min(self.constant_bounds(declaration.hi)[1], WIDE_INT.hi)
+        return ParametricIntType(declaration, lo, hi)
+
+    # -- initial values
+
+    def require_fit(self, kind: Type, init: Any) -> None:
+        """Record the conditions under which the `init=` value `init` belongs to the type `kind`.
+
+        The value fits at the model's own parameter values. The encoder refuses any kind of value that is skipped here.
+        """
+        if not self.is_symbolic(init):
+            init = evaluate_constant(init, self.values)
+        match kind, init:
+            case IntType(), int() | Expression() if not isinstance(kind, EndlessType):
+                lo, hi = kind.bounds
+                self.require(lo, init)
+                self.require(init, hi)
+            case OptionType(), _:
+                self.require_fit(kind.of, init)
+            case MapType(), Mapping():
+                self._require_all_keys(kind, init)
+                for value in init.values():
+                    self.require_fit(kind.value_type, value)
+            case MapType(), _:
+                self.require_fit(kind.value_type, init)
+            case SeqType() | SetType() | BagType(), list() | tuple() | set() | frozenset():
+                if kind.unenforced_capacity is not None:
+                    self.require(len(init), kind.unenforced_capacity)
+                for item in init:
+                    self.require_fit(kind.element, item)
+            case RecordType(), RecordConstant(fields=fields):
+                for name, value in fields:
+                    self.require_fit(kind.fields[name], value)
+            case UnionType(), RecordConstant(record):
+                self.require_fit(kind.options[kind.variant_index(record.name)], init)
+
+    def _require_all_keys(self, kind: MapType, init: Mapping[Any, Any]) -> None:
+        keys = kind.key_type
+        if isinstance(keys, ParametricIntType) and all(isinstance(key, int) for key in init):
+            lo, hi = keys.bounds
+            self.require(hi - lo + 1, len(init))
+            for key in init:
+                self.require_fit(keys, key)
+        elif keys.is_parametric or any(map(self.is_symbolic, init)):
+            raise ParameterError("a dict as init= lists the keys of one size only")
+
+
+def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, ParametricResolver]:
+    """Return a copy of the model with the integer parameters `names` free. Raises LoadError if a declaration cannot
+    be generalized, and ParameterError if a name is not an integer parameter."""
+    declared = declared_parameters(model)
+    for name in names:
+        if name not in declared:
+            raise unknown_parameter(type(model).__name__, name, declared)
+        if declared[name].choices is not None:
+            raise ParameterError(f"the parameter {name} is not an integer: it is {declared[name].allowed()}")
+    resolver = ParametricResolver(dict(model.parameters_in_use), {name: declared[name] for name in names})
+    diagnostics = tuple(_resolve_declarations(model, resolver))
+    if diagnostics:
+        raise LoadError(f"cannot encode {type(model).__name__} for a parameterized proof", diagnostics=diagnostics)
+    clone = copy.copy(model)
+    clone._resolve_declarations(resolver)
+    return clone, resolver
+
+
+def parameterize_build(build: ModelBuild, names: tuple[str, ...]) -> tuple[ModelBuild, ParametricResolver]:
+    """Return a `ModelBuild` with the parameters `names` free. Raises the same errors as `parameterize_model`."""
+    model, resolver = parameterize_model(build.model, names)
+    return ModelBuild(model, build.cache_dir), resolver
+
+
+def _resolve_declarations(model: Model, resolver: ParametricResolver) -> Iterator[Diagnostic]:
+    """Resolve each declared type, variable and action argument. Yield a diagnostic for each that is unsupported."""
+    by_name = {name: [declared] for name, declared in model._declared.items()}
+    for name, action in model._declarations(ActionDeclaration).items():
+        by_name[name] = list(action.arguments.values())
+    for name, declarations in by_name.items():
+        resolver.declaration = name
+        try:
+            for declared in declarations:
+                kind = resolver.type(declared)
+                for version in version_types(kind):
+                    raise ParameterError(f"proofs do not support {version.noun_phrase()}; use `quorate check`")
+                if name in model.variables:
+                    resolver.require_fit(kind, declared.init)
+        except ParameterError as error:
+            yield declaration_diagnostic(model, name, str(error))
+
+
+def declaration_diagnostic(model: Model, name: str, problem: str) -> Diagnostic:
+    """Return the diagnostic for a declaration that prevents a parameterized proof."""
+    location = find_declaration(type(model), name)
+    return Diagnostic("Q801", f"cannot encode {name}: {problem}", None if location is None else location.span())
+
+
+def declared_parameters(model: Model) -> dict[str, Param]:
+    """Return a model's parameters by name, including the implicit ones of literal node counts."""
+    return {**model.parameters(), **model._node_counts()}
+
+
+def node_count_parameters(model: Model) -> tuple[str, ...]:
+    counts = [declared.n for declared in model._declared.values() if isinstance(declared, Node)]
+    return tuple(str(count) for count in counts if isinstance(count, Param))
+
+
+def generalizable_parameters(model: Model) -> tuple[str, ...]:
+    """Return the names of the integer parameters that are not merely search bounds."""
+    return tuple(name for name, param in model.parameters().items() if param.choices is None and not param.is_bound)

@@ -1,0 +1,123 @@
+"""The parameter values that a parameterized proof covers, derived from the conditions that its solver was given."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+
+from quorate.analyses.prove.assumptions import instance_scope, parameter_names
+from quorate.analyses.prove.parameterized.parametric_model import (
+    LoadCondition,
+    declaration_diagnostic,
+    node_count_parameters,
+)
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters, entails
+from quorate.data.errors import Diagnostic
+from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.language.model import Model
+from quorate.language.params import evaluate_constant
+from quorate.language.types import WIDE_INT
+from quorate.smt.terms import BoolTerm, in_range
+
+PRACTICAL_LIMIT = 1_000_000
+"""Every proof assumes that integers stay within 2**61. The scope mentions that only if smaller values are affected."""
+
+
+def derive_scope(model: Model, params: SymbolicParameters, free: Sequence[str]) -> ProofScope:
+    """Return the scope of a proof for all values of the parameters `free`. The others keep their values in `model`."""
+    return _ScopeFinder(model, params, free, params.resolver.conditions).scope()
+
+
+def history_restrictions(model: Model, params: SymbolicParameters) -> tuple[Diagnostic, ...]:
+    """Return a diagnostic for each history variable that is invalid at sizes at which the rest of the model is valid.
+
+    A search omits history, so it runs at those sizes, although a proof would not cover them.
+    """
+    conditions = params.resolver.conditions
+    history = [name for name, declared in model._declared.items() if declared._is_history]
+    ordinary = [condition for condition in conditions if condition.declaration not in history]
+    free = list(params.symbols)
+    diagnostics = []
+    for name in dict.fromkeys(condition.declaration for condition in conditions if condition not in ordinary):
+        own = [condition for condition in conditions if condition.declaration == name]
+        narrowed = _ScopeFinder(model, params, free, [*ordinary, *own]).scope()
+        if narrowed.is_restricted and narrowed != _ScopeFinder(model, params, free, ordinary).scope():
+            problem = f"this history variable is valid only if {' and '.join(narrowed.restrictions)}"
+            diagnostics.append(declaration_diagnostic(model, name, problem))
+    return tuple(diagnostics)
+
+
+class _ScopeFinder:
+    """A translator from load conditions to ranges. It guesses each range in Python, and has z3 confirm it."""
+
+    def __init__(
+        self, model: Model, params: SymbolicParameters, free: Sequence[str], conditions: Sequence[LoadCondition]
+    ) -> None:
+        self.model = model
+        self.params = params
+        self.free = free
+        self.instance = instance_scope(model)
+        self.values = dict(self.instance.fixed)
+        self.conditions = [
+            condition for condition in conditions if self._free_in(condition) and not self._is_machine_limit(condition)
+        ]
+
+    def scope(self) -> ProofScope:
+        ranges = tuple(map(self._range_of, self.free))
+        premises = [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
+        premises += [self._in_range(entry.name, entry.minimum, entry.maximum) for entry in ranges]
+        remaining = [f"{c.smaller} <= {c.larger}" for c in self.conditions if not self._follows(c, premises)]
+        fixed = tuple((name, value) for name, value in self.instance.fixed if name not in self.free)
+        return ProofScope(ranges, fixed, tuple(dict.fromkeys(remaining)))
+
+    def _free_in(self, condition: LoadCondition) -> Collection[str]:
+        return {*parameter_names(condition.smaller), *parameter_names(condition.larger)}.intersection(self.free)
+
+    def _is_machine_limit(self, condition: LoadCondition) -> bool:
+        """Return True if the condition only keeps a number within 2**61, and holds for all practical values."""
+        if not any(
+            isinstance(side, int) and abs(side) == WIDE_INT.hi for side in (condition.smaller, condition.larger)
+        ):
+            return False
+        if not condition.declaration:
+            return True
+        practical = [self._in_range(name, -PRACTICAL_LIMIT, PRACTICAL_LIMIT) for name in self.params.symbols]
+        return self._follows(condition, practical)
+
+    def _follows(self, condition: LoadCondition, premises: Sequence[BoolTerm]) -> bool:
+        return entails(premises, self.params.condition(condition))
+
+    def _in_range(self, name: str, minimum: int | None, maximum: int | None) -> BoolTerm:
+        if name not in self.params.symbols:
+            return True
+        lowest = WIDE_INT.lo if minimum is None else minimum
+        highest = WIDE_INT.hi if maximum is None else maximum
+        return in_range(self.params.symbols[name], lowest, highest)
+
+    def _range_of(self, name: str) -> ParameterRange:
+        """Return the interval around a parameter's current value in which the conditions on it alone seem to hold."""
+        own = [condition for condition in self.conditions if self._free_in(condition) == {name}]
+
+        def loads(value: int) -> bool:
+            values = {**self.model.parameters_in_use, name: value}
+            return all(evaluate_constant(c.smaller, values) <= evaluate_constant(c.larger, values) for c in own)
+
+        minimum = _boundary(loads, self.values[name], WIDE_INT.lo)
+        maximum = _boundary(loads, self.values[name], WIDE_INT.hi)
+        # "Any number" is commonly understood to start at one, or at the minimum that the parameter declares.
+        usual_minimum = max(1, self.params.resolver.minimum(name))
+        is_restricted = maximum is not None or (minimum is not None and minimum > usual_minimum)
+        return ParameterRange(name, minimum, maximum, name in node_count_parameters(self.model), is_restricted)
+
+
+def _boundary(holds: Callable[[int], bool], inside: int, end: int) -> int | None:
+    """Bisect for the last value from `inside` toward `end` at which `holds` is true. Return None if that is `end`."""
+    if holds(end):
+        return None
+    outside = end
+    while abs(outside - inside) > 1:
+        middle = (inside + outside) // 2
+        if holds(middle):
+            inside = middle
+        else:
+            outside = middle
+    return inside

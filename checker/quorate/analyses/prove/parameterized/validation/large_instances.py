@@ -1,0 +1,208 @@
+"""Instances and states just beyond each constant of a model, where an encoding that depends on a size goes wrong."""
+
+from __future__ import annotations
+
+import copy
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from quorate.analyses.prove.parameterized.parametric_model import ParametricResolver
+from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.data.errors import ParameterError
+from quorate.language.declarations import Resolver
+from quorate.language.model import Model
+from quorate.language.params import BinaryExpression, NodeCount, capacity_scale
+from quorate.language.types import (
+    BagType,
+    IntType,
+    MapType,
+    NetworkType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
+
+SMALL_SIZE = 7
+"""The largest size that the rounds on small instances cover."""
+MAX_CONSTANT = 2**32
+"""Larger numbers are limits of the machine, not of the model."""
+MAX_COST = 20_000
+"""The most cells in a sampled state, and the most loop iterations in one evaluation by Python."""
+EXPONENTIAL = 64
+"""The degree of a cost that no polynomial bounds. It exceeds `MAX_COST` at every size."""
+
+
+def large_assignments(
+    systems: Sequence[ir.System], resolver: ParametricResolver
+) -> Iterator[tuple[int, dict[str, int]]]:
+    """Yield sizes just beyond the model's constants, each with values for the free parameters to raise to that size.
+
+    All parameters are raised together first, then one at a time. Sizes at which sampling is too costly are left out.
+    """
+    degree = max(_cost_degree(system) for system in systems)
+    beyond = {abs(constant) + 1 for constant in _constants(systems, resolver)}
+    sizes = sorted(size for size in beyond if SMALL_SIZE < size <= MAX_CONSTANT and size**degree <= MAX_COST)
+    names = list(resolver.free)
+    groups = [names, *([name] for name in names if len(names) > 1)]
+    for group in groups:
+        for size in sizes:
+            values = {name: size for name in group if _is_allowed(resolver, name, size)}
+            if values:
+                yield size, values
+
+
+def _is_allowed(resolver: ParametricResolver, name: str, value: int) -> bool:
+    param = resolver.free[name]
+    # The maximum of an implicit node count is a limit of the search only.
+    maximum = None if isinstance(param, NodeCount) else param.maximum
+    return resolver.minimum(name) <= value and (maximum is None or value <= maximum)
+
+
+def _constants(systems: Sequence[ir.System], resolver: ParametricResolver) -> Iterator[int]:
+    """Yield the integers in the IR, the declarations and all types, including those that the compiler inferred."""
+    kinds = {kind for system in systems for _, kind in system.variables}
+    for node in walk_ir(tuple(systems)):
+        if isinstance(node, ir.Const) and isinstance(node.type, IntType):
+            yield from _literals(node.value if node.source is None else node.source)
+        if isinstance(kind := getattr(node, "type", None), Type):
+            kinds.add(kind)
+    # A list, because types that differ only in an unenforced capacity are equal.
+    for kind in [*kinds, *resolver.resolved_types()]:
+        yield from _type_constants(kind)
+    for condition in resolver.conditions:
+        yield from _literals(condition.smaller)
+        yield from _literals(condition.larger)
+
+
+def _type_constants(kind: Type) -> Iterator[int]:
+    yield from _literals(kind.unenforced_capacity)
+    if isinstance(kind, IntType):
+        yield from (kind.lo, kind.hi)
+    if isinstance(kind, SeqType):
+        yield kind.max_len
+    for part in kind.parts:
+        yield from _type_constants(part)
+
+
+def _literals(constant: Any) -> Iterator[int]:
+    if isinstance(constant, BinaryExpression):
+        yield from _literals(constant.left)
+        yield from _literals(constant.right)
+    elif isinstance(constant, int):
+        yield constant
+
+
+# -- the cost of a sample, as the degree of a polynomial in the size
+
+
+def _cost_degree(system: ir.System) -> int:
+    arguments = [choice.domain.type for action in system.actions for choice in action.choices]
+    stored = [*(kind for _, kind in system.variables), *arguments]
+    return max(_loop_degree((system.actions, system.properties)), *map(_storage_degree, stored))
+
+
+def _storage_degree(kind: Type) -> int:
+    match kind:
+        case MapType():
+            return _cardinality_degree(kind.key_type) + _storage_degree(kind.value_type)
+        case SeqType() | SetType() | BagType():
+            return int(kind.is_parametric) + _storage_degree(kind.element)
+    return max(map(_storage_degree, kind.parts), default=0)
+
+
+def _cardinality_degree(kind: Type) -> int:
+    if not kind.is_parametric:
+        return 0
+    if kind.is_scalar:
+        return 1
+    if isinstance(kind, RecordType | OptionType | UnionType):
+        degrees = map(_cardinality_degree, kind.parts)
+        return sum(degrees) if isinstance(kind, RecordType) else max(degrees)
+    return EXPONENTIAL
+
+
+def _loop_degree(node: Any) -> int:
+    inner = max(map(_loop_degree, child_nodes(node)), default=0)
+    match node:
+        case ir.Fold(loops=loops):
+            return inner + sum(_domain_degree(loop.domain) for loop in loops)
+        case ir.For(domain=domain):
+            return inner + _domain_degree(domain)
+        case ir.Operate(type=SetType(element=element), operator="full"):
+            return _cardinality_degree(element)
+    return inner
+
+
+def _domain_degree(domain: ir.Domain) -> int:
+    return _cardinality_degree(domain.type) if isinstance(domain, ir.AllOf) else 1
+
+
+# -- instances and states
+
+
+class _UnlimitedResolver(Resolver):
+    """A resolver without the size limits of the search, which do not apply to Python."""
+
+    max_nodes = sys.maxsize
+    max_size = sys.maxsize
+
+
+def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
+    """Return the model at these parameter values, or None if a declaration is invalid there."""
+    in_use = {**model.parameters_in_use, **values}
+    resolver = _UnlimitedResolver(in_use, capacity_scale(model._node_counts(), in_use))
+    instance = copy.copy(model)
+    object.__setattr__(instance, "parameters_in_use", in_use)
+    try:
+        # Resolving the model as a whole would turn this error into a LoadError.
+        for declared in model._declared.values():
+            resolver.type(declared)
+        instance._resolve_declarations(resolver)
+    except ParameterError:
+        return None
+    return None if instance.unfit_initial_values() else instance
+
+
+class BoundaryRandom(BiasedRandom):
+    """A random generator whose integers and collection sizes are mostly at, or just below, `size`."""
+
+    size = SMALL_SIZE
+
+    def draw(self, kind: Type) -> Any:
+        if self.random() < 0.2:
+            return super().draw(kind)
+        return self._filled(kind, self.size - self.choice((0, 0, 1, 1, 2)))
+
+    def randrange(self, start: int, stop: int | None = None, step: int = 1) -> int:
+        # An `@init` argument is drawn by rank, and the largest values have the highest ranks.
+        if stop is None and start > self.size and self.random() < 0.5:
+            return start - self.choice((1, 2))
+        return super().randrange(start, stop, step)
+
+    def _filled(self, kind: Type, count: int) -> Any:
+        """Return a value in which each integer and the size of each collection is as close to `count` as possible."""
+        match kind:
+            case IntType():
+                return max(kind.lo, min(count, kind.hi))
+            case OptionType() if self.random() < 0.8:
+                return self._filled(kind.of, count)
+            case RecordType():
+                return kind(**{name: self._filled(field, count) for name, field in kind.fields.items()})
+            case MapType():
+                common = self._filled(kind.value_type, count)
+                rest = super().draw(kind.value_type)
+                return kind.check({key: common if rank < count else rest for rank, key in enumerate(kind.key_type)})
+            case SeqType() | BagType():
+                return kind.check([super().draw(kind.element)] * min(count, kind.max_elements))
+            case SetType():
+                size = min(count, kind.max_elements, kind.element.cardinality)
+                return kind.check(frozenset(map(kind.element.unrank, range(size))))
+            case NetworkType() if kind.form != "fifo":
+                return self._filled(kind.contents, count)
+        return super().draw(kind)

@@ -1,0 +1,60 @@
+"""The scope of a proof: the parameter values that it covers."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class ParameterRange:
+    """The values of a free parameter that a proof covers. A limit of None means that there is none.
+
+    `is_restricted` means that a declaration excludes values that "any number" would include.
+    """
+
+    name: str
+    minimum: int | None
+    maximum: int | None
+    is_node_count: bool = False
+    is_restricted: bool = False
+
+    def __contains__(self, value: int) -> bool:
+        return (self.minimum is None or self.minimum <= value) and (self.maximum is None or value <= self.maximum)
+
+    def __str__(self) -> str:
+        if self.maximum is None:
+            return f"any {self.name}" if self.minimum is None else f"{self.name} >= {self.minimum}"
+        lower = "" if self.minimum is None else f"{self.minimum} <= "
+        return f"{lower}{self.name} <= {self.maximum}"
+
+
+@dataclass(frozen=True)
+class ProofScope:
+    """The instances of a model that a proof covers.
+
+    Each `free` parameter has a range, and every other integer parameter has its `fixed` value. `conditions` are further
+    inequalities on the free parameters, which the model's declarations need and the proof therefore assumes.
+    """
+
+    free: tuple[ParameterRange, ...] = ()
+    fixed: tuple[tuple[str, int], ...] = ()
+    conditions: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names of the free parameters."""
+        return tuple(entry.name for entry in self.free)
+
+    @property
+    def restrictions(self) -> tuple[str, ...]:
+        """The conditions that keep the proof from covering all values of the free parameters."""
+        return (*(str(entry) for entry in self.free if entry.is_restricted), *self.conditions)
+
+    @property
+    def is_restricted(self) -> bool:
+        return bool(self.restrictions)
+
+    @property
+    def is_any_size(self) -> bool:
+        """True if the proof covers all values of every integer parameter."""
+        return bool(self.free) and not self.fixed and not self.is_restricted

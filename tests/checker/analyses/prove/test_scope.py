@@ -1,0 +1,301 @@
+"""A proof claims only the sizes that it covers, and validation at large sizes notices when it claims more.
+
+Each model here is wrong, or does not load, only at sizes that no search reaches. Its docstring names the first.
+"""
+
+import pytest
+
+import quorate
+from quorate import History, Int, Map, Model, Node, Param, Record, Seq, Set, action, init, invariant, require
+from quorate.analyses.prove.parameterized import parametric_model, prover
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import Exit, InternalError
+from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.language.types import SeqType, Type
+from quorate_reports.text.proof_scope import format_full_scope
+
+
+def attempt(model):
+    build = ModelBuild(model).with_history()
+    return prover.prove_parameterized(
+        build, model.model_properties(), model.model_lemmas(), ["k"],
+        query_time=2, workers=1, stopped=lambda: False, report=lambda line: None,
+    )  # fmt: skip
+
+
+def is_proved_outright(model):
+    result = attempt(model)
+    return bool(result.goals) and not result.assumptions.failures and not result.assumptions.scope.is_restricted
+
+
+class Log(Model):
+    k = Param(3, minimum=1)
+    log = Seq(Int(0, 0), k, init=())
+
+    @action
+    def push(self):
+        require(len(self.log) < self.k)
+        self.log.append(0)
+
+
+class Member(Log):
+    """Violated with k=1025."""
+
+    Size = Int(0, 1024)
+
+    @invariant
+    def fits(self):
+        return len(self.log) in self.Size
+
+
+class Stored(Log):
+    """`push` fails with k=1025."""
+
+    size = Int(0, 1024, init=0)
+
+    def push(self):
+        super().push()
+        self.size = len(self.log)
+
+    @invariant
+    def fits(self):
+        return self.size == len(self.log)
+
+
+class Copied(Log):
+    """Violated with k=4097."""
+
+    Size = Int(0, 4096)
+
+    @invariant
+    def fits(self):
+        return len([entry + 1 for entry in self.log]) in self.Size
+
+
+class Tail(Log):
+    """Violated with k=4097."""
+
+    Size = Int(0, 4095)
+
+    @invariant
+    def fits(self):
+        return len(self.log[1:]) in self.Size
+
+
+class Shorter(Log):
+    """Violated with k=10."""
+
+    Short = Seq(Int(0, 0), Log.k // 2 + 4)
+
+    @invariant
+    def fits(self):
+        return self.log in self.Short
+
+
+class Boxed(Log):
+    """`fits` cannot be evaluated with k=10."""
+
+    Box = Record(items=Seq(Int(0, 0), Log.k // 2 + 4))
+
+    @invariant
+    def fits(self):
+        return len(self.Box(items=self.log).items) >= 0
+
+
+class Joining(Model):
+    k = Param(3, minimum=1)
+    N = Node(k)
+    up = Set(N, init=set())
+
+    @action(i=N)
+    def join(self, i):
+        self.up.add(i)
+
+
+class Teams(Joining):
+    """Violated with k=10."""
+
+    Team = Set(Joining.N, capacity=9)
+
+    @invariant
+    def small(self):
+        return self.up in self.Team
+
+
+class Crowd(Joining):
+    """Violated with k=4097."""
+
+    Size = Int(0, 4096)
+
+    @invariant
+    def small(self):
+        return len(self.up) in self.Size
+
+
+class Seats(Model):
+    """`start` fails with k=10."""
+
+    k = Param(3, minimum=1)
+    N = Node(k)
+    up = Set(N, init=...)
+    count = Int(0, 9, init=...)
+
+    @init(x=Set(N))
+    def start(self, x):
+        self.up = x
+        self.count = len(x)
+
+    @action(i=N)
+    def leave(self, i):
+        self.up.discard(i)
+
+    @invariant
+    def small(self):
+        return len(self.up) <= 9
+
+
+class FullAtOnce(Joining):
+    """`start` exceeds a capacity with k=10."""
+
+    team = Set(Joining.N, capacity=9, init=...)
+
+    @init
+    def start(self):
+        self.team = set(self.N)
+
+    @invariant
+    def included(self):
+        return self.up <= self.team
+
+
+class Small(Joining):
+    @invariant
+    def small(self):
+        return len(self.up) <= 9
+
+
+class Spare(Small):
+    """Does not load with k=10."""
+
+    spare = Int(0, 9 - Joining.k, init=0)
+
+
+class Counted(Small):
+    """Does not load with k=10."""
+
+    total = Int(0, 9, init=Joining.k)
+
+
+class SpareHistory(Small):
+    """Violated with k=10, where only its history does not load."""
+
+    spare = History(Int(0, 9 - Joining.k, init=0))
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    "model",
+    [Teams, Member, Stored, Copied, Tail, Shorter, Boxed, Crowd, Seats, FullAtOnce, Spare, Counted, SpareHistory],
+)
+def test_a_claim_that_fails_only_at_a_large_size_is_not_proved_outright(model):
+    assert not is_proved_outright(model)
+
+
+@pytest.mark.parametrize("model", [Spare, Counted])
+def test_an_invalid_declaration_restricts_the_scope(model):
+    [goal] = attempt(model).goals
+    assert goal.proof.scope.free == (ParameterRange("k", 1, 9, is_node_count=True, is_restricted=True),)
+    assert not goal.proof.for_any
+
+
+@pytest.mark.slow
+def test_a_history_variable_cannot_restrict_the_scope():
+    assert quorate.prove(SpareHistory, unbounded=["k"], workers=1).exit_code == Exit.INCONCLUSIVE
+
+
+class Related(Model):
+    k = Param(3, minimum=0)
+    spare = Param(1, minimum=0)
+    used = Map(Int(1, k), Int(0, k - spare), init=0)
+
+    @action(i=Int(1, k))
+    def use(self, i):
+        self.used[i] = self.k - self.spare
+
+    @invariant
+    def bounded(self):
+        return all(self.used[i] <= self.k for i in self.used)
+
+
+@pytest.mark.slow
+def test_a_relation_between_parameters_is_part_of_the_scope():
+    both = quorate.prove(Related, unbounded=["k", "spare"], workers=1)
+    assert (both.scope.conditions, both.unbounded) == (("0 <= k - spare",), ())
+    one = quorate.prove(Related, unbounded=["spare"], workers=1).scope
+    assert (one.restrictions, one.fixed) == (("0 <= spare <= 3",), (("k", 3),))
+
+
+@pytest.mark.parametrize(
+    ("scope", "text"),
+    [
+        (ProofScope(fixed=(("servers", 3),)), "for runs of any length"),
+        (ProofScope((ParameterRange("rounds", 1, None),), (("servers", 3),)), "for any rounds with servers=3"),
+        (ProofScope((ParameterRange("nodes", 1, 9, True, True),)), "for 1 to 9 nodes"),
+        (ProofScope((ParameterRange("Worker", 5, None, True, True),)), "for 5 or more workers"),
+        (ProofScope((ParameterRange("N", 1, None, True),)), "for any number of N nodes"),
+    ],
+)
+def test_scope_wording(scope, text):
+    assert format_full_scope(scope) == text
+
+
+# -- faults of version 1.0.0, planted again
+
+
+def assume_a_length(monkeypatch):
+    build_type = parametric_model.ParametricResolver._build_type
+
+    def with_placeholder(self, declaration):
+        kind = build_type(self, declaration)
+        return SeqType(kind.element, 1024) if isinstance(kind, SeqType) else kind
+
+    monkeypatch.setattr(parametric_model.ParametricResolver, "_build_type", with_placeholder)
+    monkeypatch.setattr("quorate.analyses.prove.parameterized.statements.UNBOUNDED", 1024)
+
+
+def assume_a_node_count(monkeypatch):
+    monkeypatch.setattr(parametric_model, "UNBOUNDED", 4096)
+
+
+def drop_capacities(monkeypatch):
+    monkeypatch.setattr(Type, "has_unenforced_capacity", False)
+
+
+def skip_initial_obligations(monkeypatch):
+    monkeypatch.setattr(ParameterizedSolver, "initial_failures", lambda self, seconds: iter(()))
+
+
+def hide_conditions(monkeypatch):
+    monkeypatch.setattr(prover, "derive_scope", lambda *_: ProofScope((ParameterRange("k", 1, None),)))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("model", "plant", "message"),
+    [
+        (Member, assume_a_length, "k=1025.*fits is False"),
+        (Stored, assume_a_length, "k=1025.*fails in Python"),
+        (Crowd, assume_a_node_count, "k=4097.*small is False"),
+        (Teams, drop_capacities, "k=10.*small is False"),
+        (Seats, skip_initial_obligations, "k=10.*@init start fails"),
+        (Spare, hide_conditions, "does not load"),
+        (Counted, hide_conditions, "does not load"),
+    ],
+)
+def test_validation_alone_catches_a_planted_size_fault(model, plant, message, monkeypatch):
+    plant(monkeypatch)
+    with pytest.raises(InternalError, match=message):
+        attempt(model)
+    monkeypatch.setattr(prover, "validate_encoding", lambda *_, **__: None)
+    assert is_proved_outright(model)
