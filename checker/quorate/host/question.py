@@ -14,7 +14,7 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.host.digest import digest
 
-_SCALARS = frozenset({type(None), type(...), bool, int, float, str, bytes})
+_SCALARS = frozenset({type(None), type(...), bool, float, str, bytes})
 _FUNCTIONS = (types.FunctionType, types.BuiltinFunctionType)
 _TRUSTED_MODULES = ("quorate", "builtins", "_operator")
 """The modules whose classes and functions are identified by name. Every cache key includes Quorate's source."""
@@ -41,6 +41,9 @@ class _Describer:
 
     def describe(self, value: Any) -> str:
         kind = type(value)
+        if kind is int:
+            # A type can have more values than Python is willing to print in decimal.
+            return hex(value)
         if kind in _SCALARS:
             return repr(value)
         if kind is tuple or kind is list:

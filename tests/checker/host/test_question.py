@@ -26,6 +26,7 @@ def named(name):
     [
         (1, True),
         ("1", 1),
+        pytest.param(10**5000, 10**5000 + 1, id="huge"),
         (("a", "b"), ("a,b",)),
         (NodeType(3, prefix="a"), NodeType(3, prefix="b")),
         (ir.Site("require", HERE), ir.Site("require", HERE, is_written=False)),
