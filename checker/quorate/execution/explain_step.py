@@ -6,7 +6,7 @@ import ast
 import dataclasses
 import itertools
 import types
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -66,15 +66,6 @@ def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], bef
 def explain_error(error: Exception, name: str, arguments: Mapping[str, Any]) -> Fault:
     """Convert an exception in the named action or property to a `Fault` with the values that its statement read."""
     return dataclasses.replace(fault_from_exception(error, name, arguments), values=_error_values(error))
-
-
-def find_condition_fault(name: str, condition: Callable[..., Any], *views: Any) -> Fault | None:
-    """Evaluate a condition on state views, and return its runtime error, or None if it raises none."""
-    try:
-        condition(*views)
-    except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
-        return explain_error(error, name, {})
-    return None
 
 
 def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:

@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
+from quorate.execution.conditions import condition_holds
 from quorate.execution.explain_property import explain_property
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import StepPattern, matching_steps
@@ -32,7 +33,7 @@ class LassoVerdict:
         loop = len(states) - 1 if loop is None else loop
         self.formula, self.loop = prop.of_runs, loop
         self.views = [model.at(state) for state in (*states[:loop], *loop_states(states, loop))]
-        values = {atom: [bool(atom(view)) for view in self.views] for atom in prop.conditions}
+        values = {atom: [condition_holds(atom, view) for view in self.views] for atom in prop.conditions}
         self.valuation = LassoEvaluator(values, len(self.views), loop)
 
     @property

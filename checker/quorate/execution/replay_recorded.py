@@ -10,9 +10,10 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
+from quorate.execution.conditions import violated_constraint
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
-from quorate.execution.state_estimation import StepPattern, matching_steps, violated_constraint
+from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data

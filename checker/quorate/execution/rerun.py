@@ -12,8 +12,8 @@ from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.conformance import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
+from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_step import explain_error
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
@@ -30,7 +30,7 @@ from quorate.execution.replay_recorded import (
     initial_executions,
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
-from quorate.execution.state_estimation import StepPattern, violated_constraint
+from quorate.execution.state_estimation import StepPattern
 from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.loading.property_selection import usable_lemmas
@@ -170,8 +170,8 @@ class _Rerunner:
     def _advance_executions(self, runs: Sequence[Execution], step: StepData) -> list[Execution]:
         try:
             return advance_executions(self.model, runs, step)
-        except Exception as error:  # noqa: BLE001 - any error in a state constraint is reported as a fault
-            raise _ReplayFaultError(runs[0], explain_error(error, step.action or "?", {})) from None
+        except ConditionError as error:
+            raise _ReplayFaultError(runs[0], error.fault) from None
 
     def _diagnose_step(self, runs: Sequence[Execution], step: StepData, number: int) -> RerunOutcome:
         """Return the outcome for a step that no execution can take: a runtime error, or why it is blocked."""
@@ -207,11 +207,11 @@ class _Rerunner:
         return None
 
     def _holds(self, run: Execution, condition: Callable[..., bool], *views: Any) -> bool:
+        """Evaluate a condition. A runtime error ends the replay with `run` as its trace."""
         try:
-            return bool(condition(*views))
-        except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
-            name = condition.name if isinstance(condition, Property) else condition.__name__
-            raise _ReplayFaultError(run, explain_error(error, name, {})) from None
+            return condition_holds(condition, *views)
+        except ConditionError as error:
+            raise _ReplayFaultError(run, error.fault) from None
 
     # -- checking the completed execution
 

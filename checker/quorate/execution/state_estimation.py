@@ -39,11 +39,6 @@ def find_step_between(model: Model, old: State, new: State, action: str | None =
     return next(matching_steps(model, old, StepPattern(action, state=new.__eq__)), None)
 
 
-def violated_constraint(model: Model, state: State) -> str | None:
-    """Return the name of the first state constraint that a state violates, or None. The search drops such states."""
-    return next((constraint.name for constraint in model.constraints() if not constraint(model.at(state))), None)
-
-
 def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
     actions = [action for action in model.actions if action.name == pattern.action and action.kind != "init"]
     if not actions:

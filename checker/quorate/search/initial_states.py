@@ -12,9 +12,9 @@ from quorate.data.errors import LoadError, Span
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.state import State, Transition
 from quorate.search.bfs import PROGRESS_SECONDS
 from quorate.search.limits import Limits
@@ -113,11 +113,9 @@ class _InitProgress:
 def holds_in_initial_state(model: Model, constraint: Property, state: State) -> bool:
     """Evaluate a constraint in an initial state. Raises LoadError if the evaluation fails."""
     try:
-        return bool(constraint(model.at(state)))
-    except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-        fault = fault_from_exception(error, constraint.name, {})
-        location = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
-        raise LoadError(f"{constraint.name} fails in an initial state{location}: {fault.message}") from None
+        return condition_holds(constraint, model.at(state))
+    except ConditionError as error:
+        raise LoadError(f"{constraint.name} fails in an initial state{error.detail}") from None
 
 
 def _passes_constraints(model: Model, result: InitialStates, state: State) -> bool:

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Fault
+from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
-from quorate.language.state import State, Transition
+from quorate.language.state import State, Transition, value_to_data
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,7 @@ class InterpretedGraph:
     """A state graph whose states are numbered in order of discovery, with annotations keyed by state ID.
 
     `hidden` counts, per state and action, the steps that leave the requested part of the graph. `cut` counts the steps
-    that a bound or a constraint prunes.
+    that a bound or a constraint prunes. `faults` lists the runtime errors of each state's steps and invariants.
     """
 
     states: list[State] = field(default_factory=list)
@@ -59,13 +60,13 @@ class InterpretedSearch:
         declared = model.model_properties()
         self.invariants = [prop for prop in declared if prop.kind == "invariant"]
         self.step_invariants = [prop for prop in declared if prop.kind == "step_invariant"]
-        self.constraints = model.constraints()
         self.graph = InterpretedGraph()
         self._steps_cache: dict[State, tuple[Transition, ...]] = {}
 
     def explore_all(self) -> InterpretedGraph:
-        """Return the graph of all reachable states. Raises UsageError beyond `max_states`, and KeyboardInterrupt."""
-        self._add_states(state for state in iter_initial_states(self.model) if self._passes_constraints(state))
+        """Return the graph of all reachable states. Raises UsageError beyond `max_states`, LoadError if a constraint
+        fails in an initial state, and KeyboardInterrupt."""
+        self._add_states(filter(self._passes_constraints, iter_initial_states(self.model)))
         self.graph.initial = set(range(len(self.graph.states)))
         expanded = 0
         while expanded < len(self.graph.states):
@@ -99,38 +100,61 @@ class InterpretedSearch:
         if state_id == count:
             if count >= self.max_states:
                 raise TooManyStatesError(self.max_states)
-            view = self.model.at(state)
-            violated = tuple(prop.name for prop in self.invariants if not _property_holds(prop, view))
+            violated = self._find_violated(self.invariants, state_id)
             if violated:
                 self.graph.violates[state_id] = violated
         return state_id
 
     def _passes_constraints(self, state: State) -> bool:
-        return all(_property_holds(constraint, self.model.at(state)) for constraint in self.constraints)
+        return violated_constraint(self.model, state) is None
+
+    def _find_violated(self, props: list[Property], state_id: int, step: Transition | None = None) -> tuple[str, ...]:
+        """Return the names of the properties that are false in a state, or for a step from it. Record their errors."""
+        views = [self.model.at(self.graph.states[state_id])]
+        if step is not None and step.state is not None:
+            views.append(self.model.at(step.state))
+        violated = []
+        for prop in props:
+            try:
+                if not condition_holds(prop, *views):
+                    violated.append(prop.name)
+            except ConditionError as error:
+                self._record_error(error, state_id, step)
+        return tuple(violated)
+
+    def _record_error(self, error: ConditionError, state_id: int, step: Transition | None) -> None:
+        """Record a condition's runtime error as a failure of the step that led to its evaluation, if there is one."""
+        fault = replace(error.fault, message=f"{error.name} cannot be evaluated: {error.fault.message}")
+        if step is not None:
+            arguments = {name: value_to_data(value) for name, value in step.arguments.items()}
+            fault = replace(fault, action=step.action, arguments=arguments)
+        self.graph.faults.append((state_id, fault))
 
     def _expand(self, state_id: int, *, discover: bool) -> None:
         """Add the outgoing edges of a state. Edges to new states are added only if `discover` is set."""
         if self.interrupted():
             raise KeyboardInterrupt
         graph, state = self.graph, self.graph.states[state_id]
-        is_terminal = True
         # Cached because callers retry with a smaller radius when a neighborhood is too large.
         if state not in self._steps_cache:
             self._steps_cache[state] = tuple(self.model.transitions(state))
         for step in self._steps_cache[state]:
-            is_terminal = False
+            try:
+                is_pruned = step.state is not None and not self._passes_constraints(step.state)
+            except ConditionError as error:
+                self._record_error(error, state_id, step)
+                continue
             if step.fault is not None:
                 graph.faults.append((state_id, step.fault))
-            elif step.state is None or not self._passes_constraints(step.state):
+            elif step.state is None or is_pruned:
                 graph.cut[state_id] = graph.cut.get(state_id, 0) + 1
             elif discover or step.state in graph.ids:
                 target = self._add_state(step.state)
-                views = self.model.at(state), self.model.at(step.state)
-                violated = tuple(prop.name for prop in self.step_invariants if not _property_holds(prop, *views))
+                violated = self._find_violated(self.step_invariants, state_id, step)
                 graph.edges.append(InterpretedEdge(state_id, target, step, violated))
             else:
                 graph.hidden.setdefault(state_id, Counter())[step.action] += 1
-        if is_terminal:
+        if not self._steps_cache[state]:
             graph.terminal.add(state_id)
 
 
@@ -138,11 +162,3 @@ class TooManyStatesError(UsageError):
     def __init__(self, limit: int) -> None:
         super().__init__(f"there are more than {limit:,} states", hint="choose smaller parameters, or a larger limit")
         self.limit = limit
-
-
-def _property_holds(prop: Property, *views: object) -> bool:
-    """Evaluate a property, treating an exception as False."""
-    try:
-        return bool(prop(*views))
-    except Exception:  # noqa: BLE001 - model code can raise anything
-        return False

@@ -7,18 +7,20 @@ Quorate, and raises InternalError.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from itertools import pairwise
 
 from quorate.codegen.kernel import Kernel
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
+from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
 from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_step import attempt_step, find_condition_fault
+from quorate.execution.explain_step import attempt_step
 from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason
-from quorate.execution.state_estimation import find_step_between, violated_constraint
+from quorate.execution.state_estimation import find_step_between
 from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -39,11 +41,12 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
     for step in model.transitions(old, only=name):
         if step.state is None:
             continue
-        new = model.at(step.state)
-        checks = [(prop, (new,)) for prop in model.constraints()]
-        for prop, states in [*checks, *((prop, (model.at(old), new)) for prop in step_invariants)]:
-            if (fault := find_condition_fault(prop.name, prop, *states)) is not None:
-                return fault
+        try:
+            if violated_constraint(model, step.state) is None:
+                for prop in step_invariants:
+                    condition_holds(prop, model.at(old), model.at(step.state))
+        except ConditionError as error:
+            return error.fault
     return None
 
 
@@ -57,7 +60,7 @@ class TraceReplayer:
     def witness_trace(self, index: int, state_id: int) -> Trace:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
         prop, path = self.properties[index], self.path_to(state_id)
-        if not prop(self.model.at(path[-1])):
+        if not self._holds(prop, self.model.at(path[-1])):
             raise self.mismatch(f"the witness of {prop.name} satisfies it in the kernel, but not in Python")
         return self.build_trace("reachable", prop.name, path)
 
@@ -82,7 +85,7 @@ class TraceReplayer:
             is_reduced = self.search.canonicalizer or path[-1]._has_versions
             path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
             views.append(self.model.at(path[-1]))
-        if prop(*views):
+        if self._holds(prop, *views):
             raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
         if prop is NO_LOCK_CYCLE:
             return with_lock_cycle(self.build_trace("deadlock", None, path), self.model)
@@ -93,16 +96,20 @@ class TraceReplayer:
         equivalent state, with permuted nodes or renumbered versions."""
         for step in self.model.transitions(old):
             new = step.state
-            if new is None or violated_constraint(self.model, new) is not None:
+            if new is None:
                 continue
-            if not prop(self.model.at(old), self.model.at(new)):
-                return new
+            # Another step from this state may fail, since Python need not take the steps in the kernel's order.
+            with suppress(ConditionError):
+                is_pruned = violated_constraint(self.model, new) is not None
+                if not is_pruned and not condition_holds(prop, self.model.at(old), self.model.at(new)):
+                    return new
         raise self.mismatch(f"a step violates {prop.name} in the kernel, but no step from that state does in Python")
 
     def _fault_trace(self, violation: Violation, path: list[State]) -> Trace:
         if violation.action is None:
             prop = self._property_of(violation)
-            name, fault = prop.name, find_condition_fault(prop.name, prop, self.model.at(path[-1]))
+            name = prop.name
+            fault = find_condition_fault(prop, self.model.at(path[-1]))
         else:
             name = self.kernel.system.actions[violation.action].name
             fault = find_step_fault(self.model, name, path[-1], self.properties)
@@ -113,6 +120,13 @@ class TraceReplayer:
         if fault is None:
             raise self.mismatch("a runtime error occurs in the kernel, but not in Python")
         return self.build_trace("fault", None, path, fault)
+
+    def _holds(self, prop: Property, *views: object) -> bool:
+        """Evaluate a property to which the kernel gave a truth value. Raises InternalError for a runtime error."""
+        try:
+            return condition_holds(prop, *views)
+        except ConditionError as error:
+            raise self.mismatch(f"{prop.name} has a value in the kernel, but fails in Python{error.detail}") from None
 
     def _property_of(self, violation: Violation) -> Property:
         assert violation.property is not None
@@ -151,11 +165,13 @@ class TraceReplayer:
         return Execution(path[0], [self._replay_step(old, new) for old, new in pairwise(path)])
 
     def _replay_step(self, old: State, new: State) -> Transition:
-        """Find the action that leads from `old` to `new` in the kernel, and return its transition in CPython."""
+        """Return the transition from `old` to `new` in CPython, of the action that the kernel takes."""
         encode = self.kernel.codec.encode
         index = self.search.expander.action_between(encode(old), encode(new))
+        # The kernel stops at a state's first failing or violating step, and a shrunk walk may take a later one. Then
+        # the kernel names no action, and CPython tries all of them.
         name = None if index is None else self.kernel.system.actions[index].name
-        if name is not None and (step := find_step_between(self.model, old, new, name)) is not None:
+        if (step := find_step_between(self.model, old, new, name)) is not None:
             return step
         raise self.mismatch("the kernel takes a step that is not possible in Python")
 

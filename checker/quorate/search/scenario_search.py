@@ -20,6 +20,7 @@ from quorate.data.reasons.vacuous import ScenarioStepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
+from quorate.execution.conditions import condition_holds
 from quorate.execution.explain_property import explain_property
 from quorate.execution.milestones import with_milestones
 from quorate.execution.property_read_set import with_property_info
@@ -178,7 +179,7 @@ class ScenarioRestriction:
             last, deciding = len(views) - 1, views[-2:]
         else:
             wanted = prop.kind == "reachable"
-            last = next(index for index, view in enumerate(views) if bool(prop(view)) == wanted)
+            last = next(index for index, view in enumerate(views) if condition_holds(prop, view) == wanted)
             deciding = [views[last]]
         reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
         short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1], decided_by=())

@@ -13,6 +13,7 @@ from typing import NoReturn
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.results import Audit
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -119,9 +120,9 @@ class _InterpreterAuditor:
     def _evaluate(self, prop: Property, state_id: int, *states: State) -> bool:
         self.evaluations += 1
         try:
-            return bool(prop(*map(self.model.at, states)))
-        except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-            self._raise_mismatch(f"{prop.name} fails ({type(error).__name__}: {error})", state_id)
+            return condition_holds(prop, *map(self.model.at, states))
+        except ConditionError as error:
+            self._raise_mismatch(f"{prop.name} fails{error.detail}", state_id)
 
     def compare_counts(self) -> None:
         """Check the search's step count for each action, and its total of pruned steps."""

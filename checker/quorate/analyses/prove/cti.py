@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.explain_property import explain_property
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
@@ -43,8 +44,8 @@ def replay_trace(model: Model, prop: Property, action: str | None, states: Seque
 def holds_natively(prop: Property, *views: Any) -> bool:
     """Evaluate a property in native Python, treating an exception as False."""
     try:
-        return bool(prop(*views))
-    except Exception:  # noqa: BLE001 - model code can raise anything
+        return condition_holds(prop, *views)
+    except ConditionError:
         return False
 
 

@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import Sequence
 
 from quorate.data.reasons.receipt_findings import HiddenByBound
+from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.language.actions import ignoring_bounds
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
@@ -63,12 +64,17 @@ def _step_key(step: Transition) -> tuple[str, str]:
 
 
 def _failed_constraint(model: Model, state: State) -> str:
-    """Return the name of the first constraint that prunes the state, or ""."""
-    return next((constraint.name for constraint in model.constraints() if not constraint(model.at(state))), "")
+    """Return the name of the first constraint that prunes the state or is undefined in it, or ""."""
+    try:
+        return violated_constraint(model, state) or ""
+    except ConditionError as error:
+        return error.name
 
 
 def _is_violated(model: Model, prop: Property, old: State, new: State) -> bool:
+    states = (new,) if prop.kind == "invariant" else (old, new)
     try:
-        return not (prop(model.at(new)) if prop.kind == "invariant" else prop(model.at(old), model.at(new)))
-    except Exception:  # noqa: BLE001 - a property may be undefined on states beyond the bounds
+        return not condition_holds(prop, *map(model.at, states))
+    except ConditionError:
+        # A property may be undefined on states beyond the bounds.
         return False

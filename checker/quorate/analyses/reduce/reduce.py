@@ -16,8 +16,7 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Symmetry
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, HoldsWithinBounds, Inconclusive, Verdict, Violated, worst_verdict
-from quorate.execution.explain_step import find_condition_fault
-from quorate.execution.state_estimation import violated_constraint
+from quorate.execution.conditions import ConditionError, violated_constraint
 from quorate.host import shell
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
@@ -78,9 +77,10 @@ def _can_move(model: Model) -> bool:
     """Return True if a step changes some initial state. Otherwise the check may be vacuous, which a slice hides."""
 
     def is_allowed(state: State) -> bool:
-        if any(find_condition_fault(bound.name, bound, model.at(state)) for bound in model.constraints()):
+        try:
+            return violated_constraint(model, state) is None
+        except ConditionError:
             return False
-        return violated_constraint(model, state) is None
 
     starts = (step.state for step in model.initial_transitions() if step.state is not None and is_allowed(step.state))
     steps = ((state, step.state) for state in starts for step in model.transitions(state))

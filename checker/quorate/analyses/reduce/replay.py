@@ -10,8 +10,8 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.layout import occupied_bits, word_masks
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
+from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault
 from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_step import find_condition_fault
 from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -78,7 +78,7 @@ class FullModelReplayer(TraceReplayer):
     def _fault(self, violation: Violation, state: State) -> Fault | None:
         if violation.action is None:
             prop = self._property_of(violation)
-            return find_condition_fault(prop.name, prop, self.model.at(state))
+            return find_condition_fault(prop, self.model.at(state))
         return find_step_fault(self.model, self.kernel.system.actions[violation.action].name, state, self.properties)
 
     def _first(self, runs: Iterator[Execution]) -> Execution:
@@ -139,7 +139,8 @@ class FullModelReplayer(TraceReplayer):
     def _evaluate(self, condition: Callable[..., bool], *states: State) -> bool | None:
         """Evaluate a property or constraint in CPython. Return None for a runtime error."""
         try:
-            return bool(condition(*map(self.model.at, states)))
-        except Exception:  # noqa: BLE001 - the unreduced search reports the error
+            return condition_holds(condition, *map(self.model.at, states))
+        except ConditionError:
+            # The unreduced search reports the error.
             self._may_differ = True
             return None

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 
 from quorate.codegen.packing.codec import is_program_counter
 from quorate.data.trace import Trace
+from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE
-from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
 from quorate.language.types import MapValue
 
@@ -49,6 +49,8 @@ def find_inevitable_step(model: Model, trace: Trace, max_states: int, interrupte
                 return Inevitability(position + 1)
     except _InevitabilityUndecidedError as error:
         return Inevitability(reason=str(error))
+    except ConditionError as error:
+        return Inevitability(reason=f"{error.name} cannot be evaluated in some state")
     return Inevitability(0)
 
 
@@ -66,7 +68,6 @@ class _AvoidanceSearch:
         is_step = trace.kind == "step_invariant"
         self.step_invariant = declared.get(("step_invariant", trace.property or "")) if is_step else None
         self.is_deadlock = trace.kind == "deadlock"
-        self.constraints = model.constraints()
         self.inevitable: set[State] = set()
         self.remaining = max_states
         self.unknown = ""
@@ -114,7 +115,7 @@ class _AvoidanceSearch:
 
     def _target(self, step: Transition) -> State | None:
         """Return the state after a step. For a pruned or failing step, record that no proof is possible."""
-        if step.state is not None and all(self._holds(prop, step.state) for prop in self.constraints):
+        if step.state is not None and violated_constraint(self.model, step.state) is None:
             return step.state
         self.unknown = self.unknown or ("a bound prunes some executions" if step.fault is None else "a step fails")
         self.remaining = min(self.remaining, MAX_STATES_AFTER_UNKNOWN)
@@ -124,19 +125,15 @@ class _AvoidanceSearch:
         if self.is_deadlock:
             is_stuck = next(self.model.transitions(state), None) is None and not self._is_terminated(state)
             return is_stuck or bool(explain_lock_cycle(self.model.at(state)))
-        return self.invariant is not None and not self._holds(self.invariant, state)
+        return self.invariant is not None and not condition_holds(self.invariant, self.model.at(state))
 
     def _step_violates(self, source: State, target: State) -> bool:
-        return self.step_invariant is not None and not self._holds(self.step_invariant, source, target)
+        if self.step_invariant is None:
+            return False
+        return not condition_holds(self.step_invariant, self.model.at(source), self.model.at(target))
 
     def _is_terminated(self, state: State) -> bool:
         """Return True if the model has processes and all of them are done, which is not a deadlock."""
         values = [state[name] for name, kind in self.model.variables.items() if is_program_counter(kind)]
         counters = [pc for value in values for pc in (value.values() if isinstance(value, MapValue) else [value])]
         return bool(values) and all(pc == DONE for pc in counters)
-
-    def _holds(self, prop: Property, *states: State) -> bool:
-        try:
-            return bool(prop(*map(self.model.at, states)))
-        except Exception as error:
-            raise _InevitabilityUndecidedError(f"{prop.name} cannot be evaluated in some state") from error

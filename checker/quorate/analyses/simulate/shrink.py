@@ -10,6 +10,7 @@ from itertools import pairwise
 from operator import eq
 
 from quorate.codegen.kernel import Kernel
+from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.state_estimation import StepPattern, find_step_between, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -73,7 +74,6 @@ class _StepRemover:
         assert failure.violation.property is not None
         self.model, self.kernel, self.failure = model, kernel, failure
         self.prop = safety[failure.violation.property]
-        self.constraints = model.constraints()
         self.budget = MAX_REPLAY_STEPS
 
     def shrink(self) -> WalkFailure:
@@ -82,9 +82,9 @@ class _StepRemover:
         steps = list(self._recover_transitions(packed, states))
         index = len(steps) - 1
         while index >= 0 and self.budget > 0:
-            fewer = self._replay_steps(states[0], steps[:index] + steps[index + 1 :])
-            if fewer is not None:
-                steps = fewer
+            # A shorter execution in which a condition raises an error does not show the same failure.
+            with suppress(ConditionError):
+                steps = self._replay_steps(states[0], steps[:index] + steps[index + 1 :]) or steps
             index = min(index, len(steps)) - 1
         return self._pack_failure(states[0], steps)
 
@@ -118,11 +118,11 @@ class _StepRemover:
         return None
 
     def _is_pruned(self, state: State) -> bool:
-        return not all(constraint(self.model.at(state)) for constraint in self.constraints)
+        return violated_constraint(self.model, state) is not None
 
     def _is_violated(self, old: State, new: State) -> bool:
         views = (old, new) if self.prop.kind == "step_invariant" else (new,)
-        return not self.prop(*(self.model.at(state) for state in views))
+        return not condition_holds(self.prop, *map(self.model.at, views))
 
     def _pack_failure(self, state: State, steps: Sequence[Transition]) -> WalkFailure:
         path = [self.kernel.codec.encode(s) for s in (state, *(step.state for step in steps)) if s is not None]

@@ -15,8 +15,8 @@ from quorate.data.reasons.trace_notes import (
     describe_note,
 )
 from quorate.data.trace import Trace
+from quorate.execution.conditions import condition_holds, find_condition_fault
 from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_step import find_condition_fault
 from quorate.execution.expression_values import show_value
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.execution.reason import Reason, with_explanation
@@ -43,7 +43,7 @@ class LassoReplay:
     def error_trace(self, path: tuple[int, ...], condition: Callable[..., Any]) -> Trace:
         """Return the trace to a state in which evaluating a condition raises an error."""
         states = self.decode_states(path)
-        fault = find_condition_fault(condition.__name__, condition, self.model.at(states[-1]))
+        fault = find_condition_fault(condition, self.model.at(states[-1]))
         if fault is None:
             raise self.replay.mismatch(f"{condition.__name__} raises an error in the kernel, but not in Python")
         return self.replay.build_trace("fault", None, states, fault)
@@ -51,7 +51,7 @@ class LassoReplay:
     def unrecoverable_trace(self, prop: Property, path: tuple[int, ...], count: int) -> Trace:
         """Return a trace to a state from which the property's goal is unreachable; there are `count` such states."""
         states = self.decode_states(path)
-        if prop(self.model.at(states[-1])):
+        if condition_holds(prop, self.model.at(states[-1])):
             raise self.replay.mismatch(
                 f"{prop.name} is unreachable in the kernel from a state where it holds in Python"
             )

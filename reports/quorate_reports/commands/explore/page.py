@@ -12,6 +12,7 @@ from markupsafe import Markup
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.explain_property import explain_expression, explain_property
 from quorate.execution.state_expression import StateExpression
 from quorate.language.model import Model
@@ -207,10 +208,11 @@ def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyV
 def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
     label = kind.replace("_", " ")
     try:
-        value = bool(condition(*views))
-        reason = None if prop is None else explain_property(prop, *views)
-    except Exception as error:  # noqa: BLE001 - any exception from the model's code is shown to the user
-        return PropertyValue(printable(name), label, "undefined", "bad", printable(f"{type(error).__name__}: {error}"))
+        value = condition_holds(condition, *views)
+    except ConditionError as failure:
+        cause = f"{type(failure.error).__name__}: {failure.error}"
+        return PropertyValue(printable(name), label, "undefined", "bad", printable(cause))
+    reason = None if prop is None else explain_property(prop, *views)
     is_invariant = kind in ("invariant", "step_invariant")
     tone = "good" if value else "bad" if is_invariant else "quiet"
     explanation = "" if reason is None or (value and is_invariant) else printable(reason.line())

@@ -8,7 +8,7 @@ import pytest
 import quorate
 from quorate import Int, Map, Model, Node, action, constraint, eventually, init, invariant, reachable, require, within
 from quorate import step_invariant as of_steps
-from quorate.analyses.simulate import walks
+from quorate.analyses.simulate import shrink, walks
 from quorate.analyses.simulate.walks import Walker
 from quorate.codegen.kernel import build_kernel
 from quorate.compiler.compile import compile_model
@@ -342,3 +342,55 @@ def test_unchecked_temporal_property_is_listed_as_inconclusive():
     assert [item.name for item in quorate.simulate(Waiting, seed=1, walks=10, properties=["small"]).properties] == [
         "small"
     ]
+
+
+class TwoWaysDown(Model):
+    """Without `block`, which the shrinker removes, `slip` violates the invariant too and precedes `fall`."""
+
+    x = Int(0, 2, init=0)
+    blocked = Int(0, 1, init=0)
+
+    @action
+    def block(self):
+        require(self.x == 0)
+        self.blocked = 1
+
+    @action
+    def climb(self):
+        require(self.x < 2)
+        self.x += 1
+
+    @action
+    def slip(self):
+        require(self.x == 2 and self.blocked == 0)
+        self.x = 1
+
+    @action
+    def fall(self):
+        require(self.x == 2)
+        self.x = 0
+
+    @of_steps
+    def never_falls(self, new):
+        return new.x >= self.x
+
+
+class SlipFails(TwoWaysDown):
+    def slip(self):
+        require(self.x == 2 and self.blocked == 0)
+        self.x += 1
+
+
+class UndefinedUnlessBlocked(TwoWaysDown):
+    @constraint
+    def defined(self):
+        return self.x < 2 or 1 // self.blocked == 1
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("model", [TwoWaysDown, SlipFails, UndefinedUnlessBlocked])
+def test_a_shrunk_walk_may_pass_another_failure(monkeypatch, model):
+    """The kernel stops at a state's first failing step, so it could not repeat the later step of a shrunk walk."""
+    monkeypatch.setattr(shrink, "_shrink_by_shortcuts", lambda kernel, failure, deadlock: failure)
+    traces = [quorate.simulate(model, seed=seed, walks=1, threads=1).trace for seed in range(6)]
+    assert any(trace.steps[-1].action == "fall" for trace in traces)

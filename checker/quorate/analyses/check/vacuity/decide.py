@@ -13,6 +13,7 @@ from typing import Any
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
 from quorate.compiler.ir_walk import read_set
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.language.state import State
 from quorate.language.types import Type, version_types
 from quorate.language.types.sampling import sample_value
@@ -68,8 +69,9 @@ def _is_violated(condition: CompiledInvariant, states: Sequence[dict[int, Any]])
         complete = tuple(values.get(index, filler) for index, filler in enumerate(defaults))
         views.append(model.at(State(model.variables, init_version_counters(model.variables, complete))))
     try:
-        return not condition.invariant(*views)
-    except Exception:  # noqa: BLE001 - a search reports any exception of an invariant as a failure
+        return not condition_holds(condition.invariant, *views)
+    except ConditionError:
+        # A search reports a runtime error in an invariant as a failure.
         return True
 
 

@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from typing import Any, NoReturn
 
 from quorate.analyses.prove.assumptions import ProofAssumptions
+from quorate.analyses.prove.cti import holds_natively
 from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep
@@ -315,10 +316,7 @@ class EncodingValidator:
         prop, solver, structure = self.solver.properties[goal], self.solver, self.structure
         is_step = prop.kind == "step_invariant"
         after = solver.before if action is None else solver.transition(action).after
-        try:
-            native = bool(prop(self.model.at(old), self.model.at(new)) if is_step else prop(self.model.at(new)))
-        except Exception:  # noqa: BLE001 - a property that fails does not hold
-            native = False
+        native = holds_natively(prop, *map(self.model.at, (old, new) if is_step else (new,)))
 
         def encode() -> TermNode:
             holds = (
