@@ -9,6 +9,7 @@ from quorate.compiler import ir
 from quorate.compiler.check_temporal_formulas import boolean_operator_errors
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import write_set
+from quorate.compiler.redeclared_types import stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
@@ -101,6 +102,7 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
         if reads_history(type(model), [action.fair_filter]):
             problem = f"the fairness of {action.name} depends on a history variable"
             yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
+    yield from stale_receiver_errors(model)
     seen: dict[str, Property] = {}
     for prop in (*model.model_properties(), *model.constraints()):
         if prop.name in seen:

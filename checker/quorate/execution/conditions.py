@@ -1,4 +1,4 @@
-"""Evaluation of a model's conditions in CPython: properties, constraints and the atoms of temporal formulas.
+"""Evaluation of a model's conditions in CPython: properties, their atoms, constraints and fairness filters.
 
 A condition is true, is false, or raises an error. `condition_holds` keeps these outcomes apart, so a caller that treats
 an error as a truth value must do so explicitly.
@@ -7,11 +7,12 @@ an error as a truth value must do so explicitly.
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault
+from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
@@ -75,3 +76,10 @@ def violated_constraint(model: Model, state: State) -> str | None:
         if not condition_holds(constraint, model.at(state)):
             return constraint.name
     return None
+
+
+def is_step_fair(model: Model, action: Action, arguments: Mapping[str, Any]) -> bool:
+    """Return True if an action's fairness constraint covers the step with these arguments. Raises ConditionError."""
+    if action.fair_filter is None:
+        return True
+    return condition_holds(action.fair_filter, model, *(arguments[name] for name in action.arg_names))

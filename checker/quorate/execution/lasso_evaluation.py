@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from quorate.execution.conditions import condition_holds
+from quorate.execution.conditions import condition_holds, is_step_fair
 from quorate.execution.explain_property import explain_property
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import StepPattern, matching_steps
@@ -86,7 +86,7 @@ def find_starved_action(model: Model, states: Sequence[State], loop: int, taken:
         return {
             _FairnessKey(action.fair_as or action.name, action.fair, tuple(map(step.arguments.get, action.fair_per)))
             for step in steps
-            if (action := actions.get(step.action)) and action.fair and action.is_step_fair(model, step.arguments)
+            if (action := actions.get(step.action)) and action.fair and is_step_fair(model, action, step.arguments)
         }
 
     executed = fairness_keys(taken)

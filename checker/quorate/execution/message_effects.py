@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, TypeAlias
 
+from quorate.execution.conditions import is_step_fair
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -51,7 +52,7 @@ def ignored_deliveries(model: Model, states: Sequence[State]) -> list[Transition
     for state in states:
         for action in _handlers(model):
             for step in model.transitions(state, only=action.name) if action.fair else ():
-                if step.state == state and action.is_step_fair(model, step.arguments):
+                if step.state == state and is_step_fair(model, action, step.arguments):
                     ignored.setdefault(step.arguments[action.arg_names[0]], step)
     return list(ignored.values())
 

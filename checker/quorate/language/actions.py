@@ -124,10 +124,6 @@ class Action(_StepMethod):
         """The names of the arguments that the action's fairness depends on."""
         return self.fair_per if self.fair_filter is None else self.arg_names
 
-    def is_step_fair(self, model: Any, arguments: Mapping[str, Any]) -> bool:
-        """Return True if the fairness constraint covers the step with these arguments."""
-        return self.fair_filter is None or bool(self.fair_filter(model, *(arguments[name] for name in self.arg_names)))
-
 
 @dataclass(frozen=True)
 class ActionDeclaration(_StepMethod):

@@ -75,6 +75,8 @@ class Model:
     # The environment's actions, each with the kind of fault that it injects (see `with_faults`).
     fault_actions: ClassVar[Mapping[str, str]] = {}
     _failing: ClassVar[str | None] = None
+    # The maps of timers whose entries pause while their node is down (see `faults/paused_timers.py`).
+    _paused_timers: ClassVar[tuple[str, ...]] = ()
     # Adjustments that generated subclasses apply to each instance's actions (see `wrappers.py`).
     _action_rewrites: ClassVar[tuple[Callable[[Model, tuple[Action, ...]], tuple[Action, ...]], ...]] = ()
     # True if the class or a base declares a table or a transaction.
@@ -100,6 +102,11 @@ class Model:
         for name, hint in FORBIDDEN_METHODS.items():
             if name in vars(cls):
                 raise error_at(cls, "Q007", f"{cls.__name__} cannot override {name}", name, hint)
+        # Most models have one base, so `inheritance` is imported lazily.
+        if len(cls.__bases__) > 1:
+            from quorate.language.inheritance import merge_inherited_lists
+
+            merge_inherited_lists(cls)
         # User input, which `_property_list` validates later.
         declared: Any = cls.properties
         listed = declared if isinstance(declared, list | tuple) else [declared]
@@ -126,6 +133,11 @@ class Model:
         for name, counter in versions.declare_version_counters(cls._declarations(versions.Version)):
             if getattr(vars(cls).get(name), "of", None) is not counter.of:
                 setattr(cls, name, counter)
+        if len(cls.__bases__) > 1:
+            from quorate.language.inheritance import check_conflicting_declarations
+
+            # This comes last, because a member that was generated for this class replaces those of its bases.
+            check_conflicting_declarations(cls)
 
     def __new__(cls, *_: Any, **values: Any) -> Self:
         """Raise LoadError if a decorator such as `@dataclass` has replaced `__init__`."""

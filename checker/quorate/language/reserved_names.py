@@ -10,7 +10,7 @@ from quorate.language.properties.base import Property
 from quorate.language.source.locations import class_span, find_declaration
 
 SETTABLE_NAMES = {"properties", "lemmas", "expected", "fault_actions", "_failing", "_has_database", "_has_processes"}
-SETTABLE_NAMES |= {"_has_history", "_keeps_history", "_selected_lemmas"}
+SETTABLE_NAMES |= {"_has_history", "_keeps_history", "_selected_lemmas", "_paused_timers"}
 """Attributes that a model may assign, but not to a variable, parameter, action or property."""
 SHADOWABLE_NAMES = {"declarations", "chance_questions", "declared_value", "idea"}
 """Attributes added after the first release, which models may shadow so that older models keep working.

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression
+from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
+from quorate.language.source.parse_cache import calls_super, referenced_names
 from quorate.language.transform import timer_templates as templates
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.syntax import attribute, call, disjunction, generator, load, parenthesize, subscript
@@ -37,52 +40,109 @@ class Timer(Option):
 def add_tick_action(model: Any) -> None:
     """Add a generated `tick` to a model class, unless it defines one or inherits a suitable one.
 
-    Raises LoadError if it inherits a handwritten `tick` but has different timers.
+    Raises LoadError if its `tick` would leave a timer standing, or if a generated one would hide a handwritten one.
     """
-    if TICK in vars(model):
+    timers = timer_variables(model)
+    owners = [base for base in model.__mro__ if TICK in vars(base)]
+    generated = [base for base in owners if is_generated_tick(vars(base)[TICK])]
+    handwritten = [base for base in owners if not any(issubclass(other, base) for other in generated)]
+    if not handwritten:
+        inherited = (timer_variables(owners[0]), owners[0]._paused_timers) if owners else ({}, model._paused_timers)
+        if (timers, model._paused_timers) != inherited:
+            setattr(model, TICK, generate_tick(model, model._paused_timers))
+    elif timers:
+        _check_handwritten_tick(model, owners[0], handwritten[0])
+
+
+def _check_handwritten_tick(model: Any, first_owner: type, owner: type) -> None:
+    """Raise LoadError unless the `tick` that `owner` defines is fit to advance the timers of `model`."""
+    timers = timer_variables(model)
+    tick = vars(owner)[TICK]
+    body = tick.body if isinstance(tick, ActionDeclaration) else tick
+    hint = f"define {TICK} in {model.__name__}, and advance all timers there"
+    if isinstance(tick, Declaration | Expression | Property):
+        message = f"{model.__name__} has timers, so {TICK} must be the action that advances them"
+        raise error_at(model, "Q019", message, TICK, f"rename {TICK}")
+    if owner is model:
+        _check_process_labels(model)
         return
-    timers = _timer_variables(model)
-    owner = next((base for base in model.__mro__ if TICK in vars(base)), None)
-    if owner is None or _is_generated(getattr(vars(owner)[TICK], "body", None)):
-        if timers != _timer_variables(owner):
-            setattr(model, TICK, ActionDeclaration("action", _generate_tick(model.__name__, timers)))
-    elif timers and all(timers != _timer_variables(base) for base in model.__bases__):
-        msg = f"{model.__name__} changes the timers but inherits the handwritten {owner.__name__}.{TICK}"
-        raise error_at(model, "Q019", msg, None, f"define {TICK} in {model.__name__}, and advance all timers there")
+    if first_owner is not owner:
+        message = (
+            f"the {TICK} of the timers in {first_owner.__name__} would hide the handwritten {owner.__name__}.{TICK}"
+        )
+        raise error_at(model, "Q019", message, None, hint)
+    is_changed = all(timers != timer_variables(base) for base in model.__bases__)
+    if isinstance(body, FunctionType) and hasattr(owner, "_declarations") and not calls_super(body):
+        # Another base may have brought timers that this `tick` was not written for.
+        is_changed |= bool(timers.keys() - timer_variables(owner).keys() - referenced_names(body.__code__))
+    if is_changed:
+        message = f"{model.__name__} changes the timers but inherits the handwritten {owner.__name__}.{TICK}"
+        raise error_at(model, "Q019", message, None, hint)
 
 
-def is_generated_tick(action: Action) -> bool:
-    return action.name == TICK and _is_generated(action.body)
+def _check_process_labels(model: Any) -> None:
+    """Raise LoadError if a process takes the name `tick` for a step that has nothing to do with the timers."""
+    from quorate.language.history.effects import reachable_nodes
+    from quorate.language.processes.declarations import Process
+
+    timers = timer_variables(model)
+    for name, process in model._declarations(Process).items():
+        nodes = reachable_nodes(model, [process.steps.get(TICK)])
+        if TICK in process.steps and not any(isinstance(n, ast.Attribute) and n.attr in timers for _, n in nodes):
+            message = f"the step {TICK} of {name} would replace the action that advances the timers"
+            raise error_at(model, "Q019", message, name, f"choose another label, such as {name}_{TICK}")
 
 
-def _is_generated(body: Any) -> bool:
-    return body is not None and body.__code__.co_filename.startswith(f"<{_FILENAME_PREFIX} ")
+def is_generated_tick(member: object) -> bool:
+    """Return True for an action, or the declaration of one, that `generate_tick` created."""
+    if not isinstance(member, Action | ActionDeclaration):
+        return False
+    return member.name == TICK and member.body.__code__.co_filename.startswith(f"<{_FILENAME_PREFIX} ")
 
 
-def _timer_variables(model: Any) -> dict[str, int]:
+def timer_variables(model: Any) -> dict[str, int]:
     """Map each variable that contains timers to its map nesting depth (0 for a plain `Timer`)."""
     declared = model._declarations(Declaration) if hasattr(model, "_declarations") else {}
     return {name: depth for name, kind in declared.items() if kind.is_variable and (depth := _timer_depth(kind)) >= 0}
 
 
-def _generate_tick(model: str, timers: dict[str, int]) -> Any:
-    """Generate the body of `tick`. Without timers it is never enabled."""
-    due = [_any_timer(templates.is_due, name, depth) for name, depth in timers.items()]
-    definition = templates.tick.statements(
-        NONE_DUE=[guard for condition in due for guard in templates.require_not_due.statements(SOME_DUE=condition)],
-        SOME_RUNNING=disjunction([_any_timer(templates.is_running, name, depth) for name, depth in timers.items()]),
-        COUNT_DOWN=[step for name, depth in timers.items() for step in _emit_countdown(load("self", name), depth)],
-    )
-    return GeneratedModule(f"{_FILENAME_PREFIX} {model}", templates.GLOBALS).execute(definition)[TICK]
+def generate_tick(model: Any, paused: Collection[str]) -> ActionDeclaration:
+    """Generate the `tick` of a model class. Without timers it is never enabled.
+
+    `paused` names the maps from nodes to timers in which it skips the nodes that are down.
+    """
+    none_due: list[ast.stmt] = []
+    running: list[ast.expr] = []
+    count_down: list[ast.stmt] = []
+    for name, depth in timer_variables(model).items():
+        variable = load("self", name)
+        any_timer = _any_timer_of_up_node if name in paused else _any_timer
+        none_due += templates.require_not_due.statements(SOME_DUE=any_timer(templates.is_due, variable, depth))
+        running.append(any_timer(templates.is_running, variable, depth))
+        count_down += (
+            _emit_countdown_of_up_nodes(variable, depth) if name in paused else _emit_countdown(variable, depth)
+        )
+    definition = templates.tick.statements(NONE_DUE=none_due, SOME_RUNNING=disjunction(running), COUNT_DOWN=count_down)
+    module = GeneratedModule(f"{_FILENAME_PREFIX} {model.__name__}", templates.GLOBALS)
+    return ActionDeclaration("action", module.execute(definition)[TICK])
 
 
-def _any_timer(condition: Template, name: str, depth: int) -> ast.expr:
-    """Build an expression that is true if `condition` holds for any timer in the variable `name`."""
+def _any_timer(condition: Template, timers: ast.expr, depth: int) -> ast.expr:
+    """Build an expression that is true if `condition` holds for any timer in `timers`, which has `depth` maps."""
     if depth == 0:
-        return parenthesize(condition.expression(TIMER=load("self", name)))
-    maps = [load("self", name), *(load(f"t{level}") for level in range(1, depth))]
+        return parenthesize(condition.expression(TIMER=timers))
+    maps = [timers, *(load(f"t{level}") for level in range(1, depth))]
     loops = [(f"t{level}", call(attribute(outer, "values"))) for level, outer in enumerate(maps, 1)]
     return call(load("any"), generator(condition.expression(TIMER=f"t{depth}"), loops))
+
+
+def _any_timer_of_up_node(condition: Template, timers: ast.expr, depth: int) -> ast.expr:
+    return templates.any_up_node.expression(MAP=timers, CONDITION=any_timer_of_node(condition, timers, depth))
+
+
+def any_timer_of_node(condition: Template, timers: ast.expr, depth: int) -> ast.expr:
+    """Like `_any_timer`, but only for the entry of a map whose key is the local variable `node`."""
+    return _any_timer(condition, subscript(timers, load("node")), depth - 1)
 
 
 def _emit_countdown(target: ast.expr, depth: int, level: int = 0) -> list[ast.stmt]:
@@ -90,6 +150,11 @@ def _emit_countdown(target: ast.expr, depth: int, level: int = 0) -> list[ast.st
         return templates.count_down.statements(TIMER=target)
     body = _emit_countdown(subscript(target, load(f"k{level}")), depth, level + 1)
     return templates.for_each_key.statements(KEY=f"k{level}", MAP=target, BODY=body)
+
+
+def _emit_countdown_of_up_nodes(timers: ast.expr, depth: int) -> list[ast.stmt]:
+    body = _emit_countdown(subscript(timers, load("node")), depth - 1)
+    return templates.for_each_up_node.statements(MAP=timers, BODY=body)
 
 
 def has_unticked_timer(declared: Declaration) -> bool:

@@ -38,7 +38,7 @@ def read_declared_names(spec: str) -> DeclaredNames:
     ancestry = list(_walk_ancestry(*model))
     parameters = dict.fromkeys(name for _, node in reversed(ancestry) for name in _attrs_set_by_call(node, PARAM_TYPES))
     properties = (name for _, node in reversed(ancestry) for name in _properties_in_class_body(node))
-    return DeclaredNames(tuple(parameters), tuple(dict.fromkeys((*properties, *_listed_properties(ancestry)))))
+    return DeclaredNames(tuple(parameters), tuple(dict.fromkeys((*properties, *_listed_properties(*model)))))
 
 
 def read_class_names(spec: str) -> tuple[str, ...]:
@@ -174,13 +174,16 @@ def _properties_in_class_body(node: ast.ClassDef) -> Iterator[str]:
             yield stmt.value.id
 
 
-def _listed_properties(ancestry: list[tuple[_ModuleAst, ast.ClassDef]]) -> Iterator[str]:
-    """Yield the names in the class attribute `properties`; a subclass's list replaces the lists of its bases."""
-    for module, node in ancestry:
-        for stmt in node.body:
-            if isinstance(stmt, ast.Assign) and [_bare_name(target) for target in stmt.targets] == ["properties"]:
-                yield from module.names_in_list(stmt.value)
-                return
+def _listed_properties(module: _ModuleAst, node: ast.ClassDef, depth: int = 9) -> Iterator[str]:
+    """Yield the names in a class's `properties` list or, if it has none, in the lists of all its bases."""
+    for stmt in node.body:
+        if isinstance(stmt, ast.Assign) and [_bare_name(target) for target in stmt.targets] == ["properties"]:
+            yield from module.names_in_list(stmt.value)
+            return
+    for base in node.bases:
+        parent = module.find_class(base.id) if isinstance(base, ast.Name) else None
+        if parent is not None and depth:
+            yield from _listed_properties(*parent, depth - 1)
 
 
 def _bare_name(node: ast.expr) -> str:

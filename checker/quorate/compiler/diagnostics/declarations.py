@@ -233,7 +233,8 @@ class Coin(Model):
     Entry(
         "Q019",
         "misplaced timer",
-        "A timer must be a variable or a Map value: `Map(Server, Timer(10), init=None)`.",
+        "A timer must be a variable or a Map value: `Map(Server, Timer(10), init=None)`. The name `tick` is "
+        "reserved for the action that advances all timers.",
         """\
 class Alarms(Model):
     set_for = Set(Timer(3), init=set())
@@ -316,6 +317,24 @@ class Store(Model):
     Client = Node(2)
     atomic = linearizable(Client, Int(0, 2))
     #        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+""",
+    ),
+    Entry(
+        "Q027",
+        "conflicting base classes",
+        "Two bases declare one name differently. Rename one declaration, or declare the name in the subclass.",
+        """\
+class Lock(Model):
+    held = Bool(init=False)
+
+
+class Semaphore(Model):
+    held = Int(0, 2, init=0)
+
+
+class Both(Lock, Semaphore):
+    # ^^^^
+    pass
 """,
     ),
 )

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import signature_error
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.ir_walk import nesting_depth
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, join
 from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.scope import MAX_PASSES, ModelRef, Scope, StaticValue
 from quorate.compiler.lowering.statements import StatementLowerer
@@ -105,6 +106,7 @@ class BodyLowerer(StatementLowerer):
             collection = action.contents.get(name)
             domain: ir.Domain = ir.AllOf(kind)
             if isinstance(collection, StateDomain):
+                self.check_domain_type(action, collection, kind)
                 domain = self.state_collection_domain(collection, choices)
             elif collection is not None:
                 domain = self.constant_table_domain(collection, kind)
@@ -119,9 +121,18 @@ class BodyLowerer(StatementLowerer):
         assert literal is not None
         return ir.Elements(kind, self.lower_as(literal, infer_set_type(kind, len(table.constants), None)))
 
+    def check_domain_type(self, action: Action, contents: StateDomain, kind: Type) -> None:
+        """Raise CompileError if a subclass has redeclared a collection, and its elements no longer fit the argument."""
+        self.check_history_access(contents.name, None)
+        declared = self.model._declared.get(contents.name)
+        element = None if declared is None else replace(contents, variable=declared).element
+        actual = None if element is None else self.model._resolver.type(element)
+        if actual is None or join(actual, kind) != kind:
+            message = f"{action.name} chooses from {contents}, which a subclass redeclares with other elements"
+            raise self.error("Q301", message, None, f"redeclare {action.name} there too, with its decorator")
+
     def state_collection_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
         """Return the domain of the distinct elements of a collection in the state."""
-        self.check_history_access(contents.name, None)
         arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
         value: ir.Expr = ir.Variable(self.model.variables[contents.name], self.shared.variables.index(contents.name))
         for key in contents.keys:

@@ -32,6 +32,7 @@ from quorate.compiler.lowering.names import Lowered, NameLowerer
 from quorate.compiler.lowering.python_containers import inherit_tags, is_hashable, mixes_list_and_tuple, tag_result
 from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.ops import OPERATORS, Operator
+from quorate.compiler.redeclared_types import find_type_clash
 from quorate.data.errors import did_you_mean, join_names
 from quorate.language.types import (
     UNBOUNDED,
@@ -160,6 +161,8 @@ class ExpressionLowerer(NameLowerer):
         """Convert `value` to `target`. If that can fail at run time, the failure is reported as a `kind` error."""
         if value.type == target:
             return value
+        if (clash := find_type_clash(value.type, target)) is not None:
+            raise self.error("Q301", clash.message(self.model), node, clash.hint(self.model))
         is_bad_none = value.type == OptionType(NOTHING) and not isinstance(target, OptionType | NothingType)
         if is_bad_none or not is_assignable(value.type, target):
             if is_bad_none:
@@ -440,6 +443,8 @@ class ExpressionLowerer(NameLowerer):
         raise self.error("Q305", f"{name} is an order-only Version, so it does not support {row.symbol}", node, hint)
 
     def incomparable_error(self, left: ir.Expr, right: ir.Expr, node: ast.AST) -> CompileError:
+        if (clash := find_type_clash(left.type, right.type)) is not None:
+            return self.error("Q304", clash.message(self.model), node, clash.hint(self.model))
         return self.error(
             "Q304",
             f"cannot compare {self.describe(left)} with {self.describe(right)}",

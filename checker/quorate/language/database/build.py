@@ -94,6 +94,9 @@ class DeclaredDatabase:
                 is_declaration = self._register(name, value)
                 self.needs_build |= is_declaration and base is model
 
+        # Bases that were built separately do not know each other's transactions.
+        builds = [base for base in model.__mro__ if "_made_steps" in vars(base)]
+        self.needs_build |= any(not issubclass(builds[0], base) for base in builds)
         if hasattr(model, "_inlined") and not self.needs_build:
             self.needs_build = overrides_inlined(model, self.tables)
         if self.db.advisory is not None:

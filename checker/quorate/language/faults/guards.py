@@ -42,7 +42,18 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
     if candidates[0] not in example.types:
         message = f"the failing node type of {type(example).__name__} is not named in its class body"
         raise UsageError(message, hint="declare it there: Server = Node(2)")
+    _reject_redeclared(example, types[candidates[0]])
     return types[candidates[0]]
+
+
+def _reject_redeclared(example: Model, failing: NodeType) -> None:
+    """Raise UsageError if inherited variables or actions use another node type with the name of the failing one."""
+    kinds = [*example.variables.values(), *(kind for action in example.actions for kind in action.arg_types.values())]
+    for kind in kinds:  # the list grows
+        kinds += kind.parts
+    if any(isinstance(kind, NodeType) and kind.name == failing.name and kind != failing for kind in kinds):
+        message = f"{type(example).__name__} redeclares {failing.name}, so faults would miss the inherited nodes"
+        raise UsageError(message, hint="keep the inherited type, and set its size with a parameter")
 
 
 def _reject_nodeless_processes(model: type[Model], types: Mapping[str, NodeType], budget: int) -> None:
@@ -101,6 +112,14 @@ class FaultGuards:
             if guard
         )
         return [statement for branch in branches for statement in branch]
+
+    def count_required_up(self, action: Action) -> int:
+        """Return the number of nodes that must be up for a step of an action: 0, 1 or 2."""
+        guard = self.for_action(action)
+        nodes = (node for statement in guard for node in ast.walk(statement))
+        tests = sum(isinstance(node, ast.Attribute) and node.attr == "down" for node in nodes)
+        # The guard of a handler may branch on the message, but each branch tests only the receiver.
+        return tests if action.message is None else min(tests, 1)
 
     def _non_receive_guard(self, action: Action, node_args: list[ast.expr]) -> list[ast.stmt]:
         if not self.has_network:

@@ -18,10 +18,11 @@ from quorate.language.collections import Map
 from quorate.language.declarations import Declaration
 from quorate.language.faults.guards import FaultGuards, failing_node_type
 from quorate.language.faults.initial_values import InexpressibleError, InitialValueWriter
+from quorate.language.faults.paused_timers import PausedTimers
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.params import Expression, ScaledCapacity
-from quorate.language.timers import nested_declarations
+from quorate.language.timers import TICK, nested_declarations
 from quorate.language.transform import fault_templates as templates
 from quorate.language.transform.syntax import assign, fold_op, is_same_code, load, subscript
 from quorate.language.types import MapType, NetworkType
@@ -40,7 +41,7 @@ def with_faults(model: type[Model], **budgets: Any) -> type[Model]:
 
     * `crash`: a node goes down at any time, and may or may not `restart`. Its entries in `Map(Node, …)` variables are
       reset to their `init=`, and its process to its beginning, unless they are `durable=True`. A node that is down
-      takes no steps and receives no messages.
+      takes no steps and receives no messages, and its timers neither run nor stop time.
     * `partition`: some nodes are cut off from the others until the partition heals, which is weakly fair. Messages
       whose `src` and `dst` are on different sides are delayed; in a model without a network, steps of two nodes are.
     * `loss`, `duplication`: a message in transit is dropped or duplicated (in a queue: delivered and enqueued again). A
@@ -89,9 +90,10 @@ class _FaultInjector:
         self.base, self.budgets, self.example = model, budgets, model()
         self.node_type = failing_node_type(self.example, budgets, node_types)
         self.guards = FaultGuards(self.example, self.node_type, budgets)
-        self.subclass = SubclassBuilder(model, "with faults", templates.GLOBALS)
+        self.timers = PausedTimers(self.example, self.node_type if "crash" in budgets else None)
+        self.subclass = SubclassBuilder(self.timers.base_class(), "with faults", templates.GLOBALS)
         self.reserved: set[str] = set()
-        self.fault_actions: dict[str, str] = {}
+        self.fault_actions = dict(model.fault_actions)
 
     def build(self) -> type[Model]:
         adders = {
@@ -114,6 +116,8 @@ class _FaultInjector:
     def _guard_actions(self) -> None:
         actions = [action for action in self.example.actions if action.kind != "init"]
         guards, uses = {action.name: self.guards.for_action(action) for action in actions}, self.subclass.uses
+        if TICK in guards:
+            guards[TICK] += self.timers.tick_assertions
         for action in actions:
             name, guard = action.name, guards[action.name]
             if not guard:
@@ -182,6 +186,10 @@ class _FaultInjector:
         rollback = [] if client is None else templates.rollback.statements(CLIENT=client, ABORT=abort)
         self._add_actions(templates.crash.statements(NODE=node, ROLLBACK=rollback, RESETS=resets))
         self.subclass.rewrites.append(_StaleResetCheck(self.base, tuple(keys)))
+        if self.timers.names:
+            # `add_tick_action` reads this attribute, and generates a `tick` that skips the nodes that are down.
+            paused = self.subclass.module.bind("paused_timers", self.timers.names)
+            self.subclass.members.append(assign("_paused_timers", load(paused)))
 
     def _client_expr(self) -> ast.expr | None:
         """Return the database client of node `i`, or None if the failing nodes are not database clients."""

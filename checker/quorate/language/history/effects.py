@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import ast
 import enum
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from types import FunctionType
 from typing import Any
 
@@ -57,16 +57,20 @@ def reads_history(model: Any, roots: Iterable[Any]) -> bool:
     """Return True if one of the functions `roots`, or a function that it calls, mentions a model class's history."""
     if not model._has_history:
         return False
-    analysis, history = EffectAnalysis(model), history_variables(model)
+    history = history_variables(model)
+    return any(isinstance(node, ast.Attribute) and node.attr in history for _, node in reachable_nodes(model, roots))
+
+
+def reachable_nodes(model: Any, roots: Iterable[Any]) -> Iterator[tuple[FunctionType, ast.AST]]:
+    """Yield each syntax node of the functions `roots` and of those that they may call, paired with its function."""
+    analysis = EffectAnalysis(model)
     functions = [function for function in roots if isinstance(function, FunctionType)]
     for function in functions:  # the list grows
         tree = function_tree(function)
         for node in () if tree is None else ast.walk(tree):
-            if isinstance(node, ast.Attribute) and node.attr in history:
-                return True
+            yield function, node
             if isinstance(node, ast.Attribute | ast.Name):
                 functions += [callee for callee in analysis.callees(node, function) if callee not in functions]
-    return False
 
 
 class EffectAnalysis:

@@ -6,6 +6,7 @@ import ast
 import dataclasses
 import enum
 import functools
+import re
 from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
@@ -13,7 +14,7 @@ from typing import Any
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration, action, receive, require
 from quorate.language.collection_arguments import StateDomain, as_domain
-from quorate.language.declarations import Declaration, Message, Union
+from quorate.language.declarations import Declaration, Message, Node, Option, Union
 from quorate.language.processes.declarations import DONE, Process, make_label_enum
 from quorate.language.processes.split_generator import GeneratorSplitter, label_variable
 from quorate.language.processes.yield_points import YieldPoint
@@ -177,6 +178,7 @@ class _ProcessBuilder:
         if received:
             decorator = functools.partial(receive, message := arguments.pop(received[0]))
             if index:
+                self._check_recipient_is_tested(point.node, message_types(message), body)
                 body[1:1] = self._recipient_guards(point.node, received[0], message_types(message))
         tree = templates.step.function(point.node, LABEL=point.label, PARAMETERS=parameters, BODY=body)
         self.process.steps[point.label] = compile_function(tree, self.process.body, self.namespace)
@@ -185,6 +187,26 @@ class _ProcessBuilder:
             # Fairness applies to the process as a whole, not to each step.
             decl = dataclasses.replace(decl, fair=fair, fair_per=tuple(self.process.arguments), fair_as=self.name)
         setattr(self.model, point.label, decl)
+
+    def _check_recipient_is_tested(self, origin: ast.stmt, kinds: tuple[Message, ...], body: list[ast.stmt]) -> None:
+        """Raise TransformError if a step could take another node's message, even while its own node is down.
+
+        `_recipient_guards` covers only a `dst` that is declared as the process's own node type. If it is optional, or
+        another declaration of the same name, the step must compare it with its node.
+        """
+        node = self.parameters[1]
+        own_type = self.process.arguments[node]
+        comparisons = (part for statement in body for part in ast.walk(statement) if isinstance(part, ast.Compare))
+        if any({"dst", node} <= set(re.findall(r"\w+", ast.unparse(test))) for test in comparisons):
+            return
+        for kind in kinds:
+            dst = kind.fields.get("dst")
+            addressee = dst.of if isinstance(dst, Option) else dst
+            is_own_type = addressee is own_type or (isinstance(addressee, Node) and addressee.name == own_type.name)
+            if is_own_type and dst is not own_type:
+                problem = f"{self.name} could receive the {kind.name} messages of another node"
+                hint = f"compare the message's dst with {node} in this step, as in require(m.dst == {node})"
+                raise TransformError("Q611", problem, origin, self.path, hint)
 
     def _recipient_guards(self, origin: ast.stmt, message: str, kinds: tuple[Message, ...]) -> list[ast.stmt]:
         """Return the guards that keep a process from receiving messages addressed to another node of its type."""

@@ -33,6 +33,11 @@ def referenced_names(code: types.CodeType) -> set[str]:
     return set(code.co_names).union(*map(referenced_names, inner))
 
 
+def calls_super(function: Any) -> bool:
+    """Return True if a method mentions `super`, so that it extends the method that it overrides."""
+    return "super" in referenced_names(function.__code__)
+
+
 def register_source(source: str, filename: str) -> None:
     """Store source in `linecache` under `filename`, where the compiler and error messages look it up."""
     linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)

@@ -180,6 +180,12 @@ def guard_by_presence(END: Any, PRESENT: Block, ABSENT: Block) -> None:
         ABSENT()
 
 
+@template
+def assert_off_while_down(self: Any, SOME_RUNNING: bool, MESSAGE: str) -> None:
+    """Fail a handwritten `tick` that would advance the timer of a node that is down."""
+    assert not any(SOME_RUNNING for node in self.down), MESSAGE
+
+
 # -- initial values
 
 

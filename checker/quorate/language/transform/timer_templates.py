@@ -49,3 +49,18 @@ def for_each_key(MAP: Any, BODY: Block) -> None:
     """Loop over one level of a map of timers."""
     for KEY in MAP.keys():  # noqa: B007, N806, SIM118 - stored searches digest this tree
         BODY()
+
+
+# -- timers that belong to a node that can crash
+
+
+@template
+def any_up_node(self: Any, MAP: Any, CONDITION: bool) -> bool:
+    return any(node not in self.down and CONDITION for node in MAP.keys())  # noqa: SIM118 - like `for_each_key`
+
+
+@template
+def for_each_up_node(self: Any, MAP: Any, BODY: Block) -> None:
+    for node in MAP.keys():  # noqa: SIM118 - like `for_each_key`
+        if node not in self.down:
+            BODY()

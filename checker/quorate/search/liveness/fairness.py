@@ -9,6 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.compiler import ir
+from quorate.execution.conditions import is_step_fair
 from quorate.language.actions import Action
 from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
@@ -82,7 +83,9 @@ class FairnessGroups:
             groups = first_group[name] + codes
             if rule.action is not None and rule.action.fair_filter is not None:
                 labels = range(label.base, label.base + label.size)
-                groups *= np.array([rule.action.is_step_fair(model, self.decode_label(i)[1]) for i in labels], np.int64)
+                groups *= np.array(
+                    [is_step_fair(model, rule.action, self.decode_label(i)[1]) for i in labels], np.int64
+                )
             self.group_of_label[label.base : label.base + label.size] = groups
 
     def _group_offsets(self, number: int, per: tuple[str, ...]) -> tuple[NDArray[np.int64], int]:
