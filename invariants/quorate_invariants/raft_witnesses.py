@@ -2,7 +2,7 @@
 Understandable Consensus Algorithm", 2014, sections 5.1 to 5.5).
 
 In addition to the requirements of `quorate_invariants.raft`, the model provides the bounds `max_term` and `crashes`. A
-property is trivially true if the bounds are too small for its witness.
+property is trivially true, and reported as not applicable, if the bounds are too small for its witness.
 """
 
 from __future__ import annotations

@@ -36,7 +36,8 @@ class PropertyResult:
     temporal property that holds although the search was incomplete. `witness` is a shortest trace to a state that
     satisfies a `@reachable` property. `proof` is z3's result for the property. `fairness` lists the assumptions under
     which a temporal property holds. `cannot_fail` is set if z3 showed an invariant to be vacuous; None means that it
-    can fail, or that this was not decided.
+    can fail, or that this was not decided. `is_applicable` is False for a `@reachable` property that the parameters
+    make true in every state, so that its witness shows nothing.
     """
 
     name: str
@@ -48,6 +49,7 @@ class PropertyResult:
     proof: Proof | None = None
     fairness: tuple[FairAction, ...] = ()
     cannot_fail: CannotFail | None = None
+    is_applicable: bool = True
 
     @property
     def explanation(self) -> str | None:

@@ -13,7 +13,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import has_assert, write_set
 from quorate.compiler.lint import lint_warnings, no_op_warnings, undecorated_invariants
-from quorate.compiler.never_enabled import is_disabled_by_constant
+from quorate.compiler.never_enabled import is_disabled_by_constant, static_truth
 from quorate.data.errors import Diagnostic, Span
 from quorate.data.reasons.coverage_warnings import ConstantVariable, CoverageWarning, EmptyQuantifier, UncoveredAction
 from quorate.data.reasons.inconclusive import (
@@ -311,7 +311,9 @@ class CheckResultBuilder:
                 verdict, witness = Holds(), self.replayer.witness_trace(index, self.stats.witnesses[index])
             elif self.stopped is None:
                 verdict = Vacuous(NeverReached(within_bounds=bool(self.cuts)))
-        return PropertyResult(prop.name, prop.kind, verdict, prop.doc, witness=witness)
+        # A condition such as `self.crashes == 0 or ...` switches itself off where the parameters allow no witness.
+        is_trivial = witness is not None and static_truth(self.kernel.system.properties[index].condition, None) is True
+        return PropertyResult(prop.name, prop.kind, verdict, prop.doc, witness=witness, is_applicable=not is_trivial)
 
 
 def _strip_outer_parentheses(text: str) -> str:

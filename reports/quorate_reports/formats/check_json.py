@@ -160,6 +160,7 @@ def _property_to_data(item: PropertyResult) -> dict[str, Any]:
         "explanation": item.explanation,
         "fairness": [asdict(fairness) | {"per": list(fairness.per)} for fairness in item.fairness],
         "cannot_fail": None if item.cannot_fail is None else {"unless": dict(item.cannot_fail.unless)},
+        "applicable": item.is_applicable,
     }
 
 

@@ -8,7 +8,7 @@ from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.coverage import write_coverage_table
-from quorate_reports.text.properties import group_properties, vacuity_hint, verdict_label
+from quorate_reports.text.properties import NOT_APPLICABLE_REASON, group_properties, vacuity_hint, verdict_label
 from quorate_reports.text.step_labels import action_labels, with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
@@ -128,7 +128,7 @@ def _write_property_table(page: TextPage, result: CheckResult) -> None:
 def detailed_verdict(prop: PropertyResult) -> tuple[str, str]:
     """Return a property's verdict label and style, adding the witness length if a state was reached."""
     label, style = verdict_label(prop)
-    if prop.witness is None or not isinstance(prop.verdict, Holds):
+    if prop.witness is None or not prop.is_applicable or not isinstance(prop.verdict, Holds):
         return label, style
     return f"{label} after {pluralize(len(prop.witness.steps) - 1, 'step')}", style
 
@@ -138,6 +138,8 @@ def verdict_remark(prop: PropertyResult) -> str:
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
         return "true in every type-correct state" + (f"; it can fail with {hint}" if hint else "")
+    if not prop.is_applicable:
+        return NOT_APPLICABLE_REASON
     if isinstance(prop.verdict, Vacuous):
         return printable(prop.verdict.reason)
     if prop.explanation and not isinstance(prop.verdict, Violated):

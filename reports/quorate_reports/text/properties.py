@@ -16,6 +16,7 @@ from quorate_reports.text.wording import first_paragraph, format_fairness, verdi
 REACHABILITY_KINDS = ("reachable", "recoverable")
 """The property kinds that test whether a state can be reached. They guarantee nothing about all executions."""
 LIVENESS_KINDS = tuple(kind for kind in TEMPORAL_KINDS if kind not in ("recoverable", "refines"))
+NOT_APPLICABLE_REASON = "trivially true with these parameters"
 MIN_SUMMARY_WIDTH = 16
 """A property's docstring is omitted if fewer columns than this remain for it."""
 
@@ -57,6 +58,8 @@ def verdict_label(prop: PropertyResult) -> tuple[str, str]:
     """Return a property's verdict, worded for its kind (such as `reached`), and the style to print it in."""
     if prop.cannot_fail is not None:
         return "cannot fail", WARN
+    if not prop.is_applicable:
+        return "not applicable", DIM
     match prop.kind, prop.verdict:
         case "reachable", Holds():
             label = "reached"
@@ -121,6 +124,8 @@ def _verdict_caveat(prop: PropertyResult) -> str:
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
         return f"with these parameters; try {hint}" if hint else "with these types and parameters"
+    if not prop.is_applicable:
+        return NOT_APPLICABLE_REASON
     if isinstance(prop.verdict, Vacuous) and prop.kind != "reachable":
         return printable(prop.verdict.reason)
     return format_fairness(prop.fairness)

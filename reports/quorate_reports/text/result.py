@@ -197,6 +197,10 @@ def _success_headline(result: CheckResult) -> str:
     holding = [prop for prop in result.properties if prop.kind not in REACHABILITY_KINDS]
     if result.along is not None and not result.properties:
         return f"These steps are possible {states}"
+    applicable = [prop for prop in result.properties if prop.is_applicable]
+    if result.properties and not applicable:
+        names = join_names([printable(prop.name) for prop in result.properties])
+        return f"{names} {'is' if len(result.properties) == 1 else 'are'} not applicable with these parameters {states}"
     if result.along is not None:
         scope = f"along these steps {states}"
     elif is_bounded:
@@ -209,7 +213,7 @@ def _success_headline(result: CheckResult) -> str:
         scope = f"in {_format_all_states(result.states.distinct)}"
     vacuous = sum(prop.cannot_fail is not None for prop in holding)
     caveat = "" if not vacuous else ", but cannot fail" if len(holding) == 1 else f", {vacuous} of them vacuously"
-    return f"{_format_passed_properties(holding or result.properties)} {scope}{caveat}"
+    return f"{_format_passed_properties(holding or applicable)} {scope}{caveat}"
 
 
 def _format_passed_properties(properties: Sequence[PropertyResult]) -> str:

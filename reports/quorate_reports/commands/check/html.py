@@ -135,7 +135,7 @@ def check_to_html(
 
 def collect_traces(result: CheckResult) -> list[Trace]:
     """Return the counterexamples, starting with the verdict's, followed by the reachability witnesses."""
-    witnesses = [item.witness for item in result.properties if item.witness is not None]
+    witnesses = [item.witness for item in result.properties if item.witness is not None and item.is_applicable]
     return [*counterexamples(result), *witnesses]
 
 
@@ -151,7 +151,8 @@ def _early_stop_reason(item: PropertyResult, result: CheckResult) -> str:
 
 
 def _property_row(item: PropertyResult, result: CheckResult, view_names: dict[int, str]) -> PropertyRow:
-    trace = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
+    witness = item.witness if item.is_applicable else None
+    trace = item.verdict.trace if isinstance(item.verdict, Violated) else witness
     verdict, style = detailed_verdict(item)
     return PropertyRow(
         name=printable(item.name),

@@ -151,7 +151,8 @@ class CheckRunner:
     def _save_traces(self, result: CheckResult, folder: Path, reproduce: str, model: type[Model]) -> tuple[Path, ...]:
         source = trace_source(self.options.model, self.options.faults)
         # A witness is saved only on request, so that an ordinary passing check writes no files.
-        witnesses = [item.witness for item in result.properties if item.witness and item.name in self.options.only]
+        requested = [item for item in result.properties if item.name in self.options.only and item.is_applicable]
+        witnesses = [item.witness for item in requested if item.witness]
         paths, failure = try_save_traces([*counterexamples(result), *witnesses], folder, reproduce, source, model)
         if failure is not None:
             self._report_save_error(failure)

@@ -83,6 +83,8 @@ def _verdict_cell(item: PropertyResult) -> Segment:
     verdict, style = item.verdict, verdict_style(item.verdict)
     if item.cannot_fail is not None:
         return VACUOUS_LABEL, DIM
+    if not item.is_applicable:
+        return "not applicable", DIM
     if item.kind == "reachable" and isinstance(verdict, Holds | HoldsWithinBounds):
         return "reached", style
     if item.kind == "reachable" and isinstance(verdict, Vacuous):

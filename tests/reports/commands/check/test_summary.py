@@ -151,3 +151,39 @@ def test_suite_is_suggested_only_for_protocols_that_ship_one(quorate):
     # A user's file takes precedence over a shipped protocol with the same name.
     Path("paxos.py").write_text(MODEL)
     assert "quorate test" not in quorate("check", "paxos.py:Counter", "--no-z3").out
+
+
+OPTIONAL_WITNESS = """\
+from quorate import Int, Model, Param, action, reachable, require
+
+
+class Flaky(Model):
+    crashes = Param(0)
+    crashed = Int(0, 1, init=0)
+
+    @action
+    def crash(self):
+        require(self.crashed == 0)
+        self.crashed = 1
+
+    @reachable
+    def after_crash(self):
+        return self.crashes == 0 or self.crashed > 0
+
+    @reachable
+    def before_crash(self):
+        return self.crashed == 0
+"""
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(("crashes", "label"), [(0, "not applicable"), (1, "reached")])
+def test_a_witness_that_the_parameters_switch_off_is_not_reported_as_reached(quorate, crashes, label):
+    Path("flaky.py").write_text(OPTIONAL_WITNESS)
+    words = ("check", "flaky.py", "-p", f"crashes={crashes}", "--no-z3")
+    outcome = quorate(*words)
+    assert outcome.code == 0
+    assert groups_in(outcome.out)["Reachability"] == {"after_crash": label, "before_crash": "reached"}
+    properties = json.loads(quorate(*words, "--format", "json").out)["properties"]
+    # Baselines record the verdict, so it stays the same.
+    assert [(prop["verdict"], prop["applicable"]) for prop in properties] == [("holds", crashes > 0), ("holds", True)]
