@@ -161,8 +161,9 @@ class Oracle:
                 yield "ring", (i,), s.put("clock", i, None)
             if s.work[i] == "put":
                 yield "put", (i,), _write(spec.work, s, i, i).put("work", i, "pick")
-        if 0 not in s.clock and any(s.clock):
-            yield "tick", (), s._replace(clock=tuple(left and left - 1 for left in s.clock))
+        running = [i for i in up if s.clock[i] is not None]
+        if running and all(s.clock[i] > 0 for i in running):
+            yield "tick", (), s._replace(clock=tuple(s.clock[i] - 1 if i in running else s.clock[i] for i in NODES))
         yield from self._faults(s)
 
     def _faults(self, s):
