@@ -15,6 +15,7 @@ from quorate.compiler.check_declarations import declaration_span, missing_init_w
 from quorate.compiler.compile import compile_model
 from quorate.compiler.compile_error import source_order
 from quorate.compiler.ir_walk import has_assert, read_set, write_set
+from quorate.compiler.lint_timers import crashed_timer_warnings
 from quorate.compiler.never_enabled import unsatisfiable_guards
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
@@ -104,11 +105,7 @@ def lint_warnings(model: Model, system: ir.System) -> tuple[Diagnostic, ...]:
     """Return warnings about valid but probably unintended code. `system` must include all of the model's properties."""
     general = [*missing_init_warnings(model), *_lint_variables(model, system), *_lint_decorators(model)]
     per_action = [*_lint_dead_guards(model, system), *_lint_guards_after_writes(model, system)]
-    if model._failing in model.types and "crash" in model.fault_actions:
-        # Imported lazily, like the fault injection that it inspects.
-        from quorate.compiler.lint_timers import crashed_timer_warnings
-
-        general += crashed_timer_warnings(model, system)
+    general += crashed_timer_warnings(model, system)
     per_action += no_op_warnings(model, system).values()
     return tuple(sorted(dict.fromkeys([*general, *per_action]), key=source_order))
 

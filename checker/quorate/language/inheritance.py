@@ -161,7 +161,7 @@ def _is_conflict(model: type[Model], name: str, winner: type, loser: type) -> bo
         is_override = any(name in vars(base) for base in winner.__mro__[1:] if issubclass(loser, base))
         if is_override or calls_super(kept.body) or _is_step_of_replaced_process(model, loser, name):
             return False
-    return _structure(kept) != _structure(hidden)
+    return bool(_structure(kept) != _structure(hidden))
 
 
 def _declaration(owner: type, name: str) -> Any:
@@ -193,7 +193,8 @@ def _structure(value: Any) -> Any:
             # A parameter is resolved by name, so the bases share it even if their defaults differ.
             return value.name, type(value.default).__name__
         case enum.EnumMeta():
-            return value.__name__, [_structure(member) for member in value.__members__.values()]
+            members: list[enum.Enum] = list(value)
+            return value.__name__, _structure(members)
         case enum.Enum():
             return type(value).__name__, value.name, value.value
         case FunctionType():

@@ -7,7 +7,7 @@ import pytest
 
 from quorate import Bool, Map, Message, Model, Network, Node, Party, Timer, Var, action, require, with_faults
 from quorate.compiler.lint import lint_model
-from quorate.data.errors import UsageError
+from quorate.data.errors import LoadError
 
 
 def run(model, *actions):
@@ -117,8 +117,9 @@ class Handwritten(Model):
 @pytest.mark.parametrize("options", [{"init": 3}, {"init": None, "durable": True}])
 def test_a_handwritten_tick_is_refused_if_a_crash_leaves_a_timer_running(options):
     model = type("Running", (Handwritten,), {"beat": Map(Handwritten.N, Timer(3), **options)})
-    with pytest.raises(UsageError, match="cannot pause beat"):
+    with pytest.raises(LoadError) as refused:
         with_faults(model, crash=1)
+    assert [item.code for item in refused.value.diagnostics] == ["Q019"]
     assert with_faults(model, partition=1)().actions
 
 
@@ -150,6 +151,14 @@ class SendsToPeer(NeedsPeer):
     network = Network(Ping)
 
 
+class Restarted(Durable):
+    @action
+    def start_idle(self):
+        for n in self.N:
+            if self.beat[n] is None:
+                self.beat[n] = 3
+
+
 class Observed(Durable):
     @action
     def expire(self):
@@ -159,7 +168,7 @@ class Observed(Durable):
 
 
 @pytest.mark.parametrize(
-    ("model", "warnings"), [(Pulse, 0), (SendsToPeer, 0), (Unowned, 1), (NeedsPeer, 1), (Observed, 1)]
+    ("model", "warnings"), [(Pulse, 0), (SendsToPeer, 0), (Restarted, 0), (Unowned, 1), (NeedsPeer, 1), (Observed, 1)]
 )
 def test_a_timer_that_a_crash_keeps_from_expiring_is_reported(model, warnings):
     assert [item.code for item in lint_model(with_faults(model, crash=1))].count("Q909") == warnings

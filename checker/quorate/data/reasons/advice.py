@@ -124,6 +124,13 @@ class MissingDecorator:
 
 
 @dataclass(frozen=True)
+class StalledTimer:
+    """A timer that a crash keeps from expiring, so that a passing check may have missed what follows the timeout."""
+
+    remark: Diagnostic
+
+
+@dataclass(frozen=True)
 class BigChecksSkipped:
     checks: int
 
@@ -144,6 +151,7 @@ AdviceNote: TypeAlias = (
     | ChecksNotInBaseline
     | BaselineDiffers
     | MissingDecorator
+    | StalledTimer
     | BigChecksSkipped
     | StaleBaselineEntry
 )
@@ -179,6 +187,8 @@ def describe_note(note: AdviceNote) -> str:
             return "every verdict is as expected, but the behavior changed; run `quorate test --update` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
+        case StalledTimer(diagnostic):
+            return f"Warning: {diagnostic.message}; {diagnostic.hint}"
         case BigChecksSkipped(checks):
             return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"
         case StaleBaselineEntry(check, file):

@@ -51,7 +51,8 @@ def with_faults(model: type[Model], **budgets: Any) -> type[Model]:
     variables. If several types qualify, name one: `crash={"Server": 1}`, or `**{"crash(Server)": 1}`.
 
     Raises ParameterError for an unknown fault or an invalid budget, and UsageError if a fault is ambiguous or does not
-    apply. If a parameter selects the order of a network, that UsageError may be raised on instantiation.
+    apply. If a parameter selects the order of a network, that UsageError may be raised on instantiation. Raises
+    LoadError if a handwritten `tick` would advance the timers of a node that is down.
     """
     budgets, node_types = _parse_budgets(budgets)
     for name, budget in budgets.items():

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import ast
 
-from quorate.data.errors import UsageError
 from quorate.language.history.effects import method_function, reachable_nodes
 from quorate.language.model import Model
+from quorate.language.reserved_names import error_at
 from quorate.language.timers import TICK, any_timer_of_node, generate_tick, is_generated_tick, timer_variables
 from quorate.language.transform import fault_templates, timer_templates
 from quorate.language.transform.syntax import load
@@ -20,7 +20,7 @@ from quorate.language.types import MapType, NodeType
 class PausedTimers:
     """The maps of timers whose keys are the nodes that can crash, of type `node_type`. None stands for no crashes.
 
-    Raises UsageError if a handwritten `tick` would advance the timer of a node that is down.
+    Raises LoadError if a handwritten `tick` would advance the timer of a node that is down.
     """
 
     def __init__(self, example: Model, node_type: NodeType | None) -> None:
@@ -75,13 +75,13 @@ class PausedTimers:
     def _emit_assertion(self, name: str) -> list[ast.stmt]:
         """Return the assertion that the timers in `name` are off while their node is down.
 
-        Raises UsageError unless a crash turns them off, after which only a step of another node can set them.
+        Raises LoadError unless a crash turns them off, after which only a step of another node can set them.
         """
         declared = self.example._declared[name]
         message = f"the handwritten {TICK} cannot pause {name} while its node is down"
         is_action = any(action.name == TICK for action in self.example.actions)
         if declared.durable or declared.init is not None or not is_action:
-            hint = f"remove {TICK} to get the generated one, or override that in a subclass and call super().{TICK}()"
-            raise UsageError(f"{message}, so a crash does not apply to {self.model.__name__}", hint=hint)
+            hint = f"leave {name} to the generated {TICK}; a subclass can extend that by calling super().{TICK}()"
+            raise error_at(self.model, "Q019", message, TICK, hint)
         is_running = any_timer_of_node(timer_templates.is_running, load("self", name), self.depths[name])
         return fault_templates.assert_off_while_down.statements(SOME_RUNNING=is_running, MESSAGE=ast.Constant(message))

@@ -1,11 +1,17 @@
-"""Caveats for a passing verdict: a known bug that was not found, untaken actions, and undecorated methods."""
+"""Caveats for a passing verdict: a known bug that was not found, untaken actions, and suspicious declarations."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import Diagnostic
-from quorate.data.reasons.advice import AdviceNote, ExpectedViolationMissed, MissingDecorator, UntakenActions
+from quorate.data.reasons.advice import (
+    AdviceNote,
+    ExpectedViolationMissed,
+    MissingDecorator,
+    StalledTimer,
+    UntakenActions,
+)
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, HoldsWithinBounds
 from quorate.language.generated_steps import is_possible_step
@@ -17,7 +23,7 @@ if TYPE_CHECKING:
 
 def verdict_notes(result: CheckResult, instance: Model) -> tuple[AdviceNote, ...]:
     notes = _missed_bug_note(result, instance), untaken_actions_note(result), _missing_decorator_note(result)
-    return tuple(note for note in notes if note)
+    return (*(note for note in notes if note), *_stalled_timer_notes(result))
 
 
 def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
@@ -43,6 +49,11 @@ def _missing_decorator_note(result: CheckResult) -> MissingDecorator | None:
     """Return a note on the first method that a passing check ignored because it lacks a decorator."""
     warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code in ("Q906", "Q907")]
     return MissingDecorator(warnings[0]) if warnings and _has_passed(result) else None
+
+
+def _stalled_timer_notes(result: CheckResult) -> list[StalledTimer]:
+    warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code == "Q909"]
+    return [StalledTimer(warning) for warning in warnings if _has_passed(result)]
 
 
 def _has_passed(result: CheckResult) -> bool:

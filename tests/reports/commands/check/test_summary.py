@@ -187,3 +187,35 @@ def test_a_witness_that_the_parameters_switch_off_is_not_reported_as_reached(quo
     properties = json.loads(quorate(*words, "--format", "json").out)["properties"]
     # Baselines record the verdict, so it stays the same.
     assert [(prop["verdict"], prop["applicable"]) for prop in properties] == [("holds", crashes > 0), ("holds", True)]
+
+
+UNOWNED_TIMER = """\
+from quorate import Model, Node, Timer, action, invariant, reachable, require
+
+
+class Pulse(Model):
+    N = Node(1)
+    beat = Timer(2, init=2)
+
+    @action(n=N)
+    def send(self, n):
+        require(self.beat == 0)
+        self.beat = 2
+
+    @invariant
+    def running(self):
+        return self.beat is not None
+
+    @reachable
+    def due(self):
+        return self.beat == 0
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [(), ("--only", "running"), ("--only", "running", "--reduce")])
+def test_a_passing_check_warns_if_a_crash_can_stop_time(quorate, options):
+    Path("pulse.py").write_text(UNOWNED_TIMER)
+    outcome = quorate("check", "pulse.py", "--faults", "crash=1", "--no-z3", *options)
+    assert outcome.code == 0
+    assert "time stops if beat is due" in outcome.out
