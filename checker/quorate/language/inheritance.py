@@ -12,7 +12,7 @@ import itertools
 from collections.abc import Iterator
 from pathlib import Path
 from types import FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration
@@ -28,15 +28,12 @@ from quorate.language.source.locations import class_span, find_declaration
 from quorate.language.source.parse_cache import calls_super, find_function_def
 from quorate.language.timers import is_generated_tick
 
-if TYPE_CHECKING:
-    from quorate.language.model import Model
-
 CODE = "Q027"
 
 # -- lists
 
 
-def merge_inherited_lists(model: type[Model]) -> None:
+def merge_inherited_lists(model: Any) -> None:
     """Give a class the `properties`, `lemmas` and `fairness` of all its bases, except for a list that it declares.
 
     Raises LoadError if two bases list different properties of one name, or different fairness for one action.
@@ -111,7 +108,7 @@ def _subjects(entry: Any) -> set[str]:
 # -- declarations
 
 
-def check_conflicting_declarations(model: type[Model]) -> None:
+def check_conflicting_declarations(model: Any) -> None:
     """Raise LoadError for each name that two unrelated bases declare differently, unless `model` declares it too."""
     with_faults = _unrelated_definers(model, "fault_actions")
     if len(with_faults) > 1:
@@ -123,13 +120,13 @@ def check_conflicting_declarations(model: type[Model]) -> None:
         raise load_error(model, conflicts)
 
 
-def _unrelated_definers(model: type[Model], name: str) -> list[type]:
+def _unrelated_definers(model: Any, name: str) -> list[type]:
     """Return the classes whose definition of `name` no subclass overrides, in method resolution order."""
     definers = [base for base in model._declaring_classes() if name in vars(base)]
     return [base for base in definers if not any(base in other.__mro__[1:] for other in definers)]
 
 
-def _conflicts(model: type[Model], name: str) -> Iterator[Diagnostic]:
+def _conflicts(model: Any, name: str) -> Iterator[Diagnostic]:
     winner, *losers = _unrelated_definers(model, name)
     for loser in losers:
         if not _is_conflict(model, name, winner, loser):
@@ -142,7 +139,7 @@ def _conflicts(model: type[Model], name: str) -> Iterator[Diagnostic]:
         yield Diagnostic(CODE, message, class_span(model), hint)
 
 
-def _is_conflict(model: type[Model], name: str, winner: type, loser: type) -> bool:
+def _is_conflict(model: Any, name: str, winner: type, loser: type) -> bool:
     """Return True if the definition of `name` in `winner` hides a different declaration in `loser` by accident."""
     kept = _declaration(winner, name)
     hidden = _declaration(loser, name)

@@ -11,6 +11,7 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression
+from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
 from quorate.language.source.parse_cache import calls_super, referenced_names
@@ -74,7 +75,7 @@ def _check_handwritten_tick(model: Any, first_owner: type, owner: type) -> None:
     is_changed = all(timers != timer_variables(base) for base in model.__bases__)
     if isinstance(body, FunctionType) and hasattr(owner, "_declarations") and not calls_super(body):
         # Another base may have brought timers that this `tick` was not written for.
-        is_changed |= bool(timers.keys() - timer_variables(owner).keys() - referenced_names(body.__code__))
+        is_changed |= bool(timers.keys() - timer_variables(owner).keys() - _names_used(model, body))
     if is_changed:
         message = f"{model.__name__} changes the timers but inherits the handwritten {owner.__name__}.{TICK}"
         raise error_at(model, "Q019", message, None, hint)
@@ -82,15 +83,21 @@ def _check_handwritten_tick(model: Any, first_owner: type, owner: type) -> None:
 
 def _check_process_labels(model: Any) -> None:
     """Raise LoadError if a process takes the name `tick` for a step that has nothing to do with the timers."""
-    from quorate.language.history.effects import reachable_nodes
-    from quorate.language.processes.declarations import Process
-
-    timers = timer_variables(model)
     for name, process in model._declarations(Process).items():
-        nodes = reachable_nodes(model, [process.steps.get(TICK)])
-        if TICK in process.steps and not any(isinstance(n, ast.Attribute) and n.attr in timers for _, n in nodes):
+        if TICK in process.steps and _names_used(model, process.steps[TICK]).isdisjoint(timer_variables(model)):
             message = f"the step {TICK} of {name} would replace the action that advances the timers"
             raise error_at(model, "Q019", message, name, f"choose another label, such as {name}_{TICK}")
+
+
+def _names_used(model: Any, method: FunctionType) -> set[str]:
+    """Return the attribute and global names that a method uses, directly or in the helper methods that it calls."""
+    names: set[str] = set()
+    pending = [method]
+    while pending:
+        new_names = referenced_names(pending.pop().__code__) - names
+        names |= new_names
+        pending += [member for name in new_names if isinstance(member := getattr(model, name, None), FunctionType)]
+    return names
 
 
 def is_generated_tick(member: object) -> bool:
