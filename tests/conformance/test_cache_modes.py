@@ -177,3 +177,36 @@ def test_a_cached_proof_keeps_its_fixed_parameters(probe, folder, tmp_path):
     assert prove(model, for_any=["rounds"], cache_dir=tmp_path)
     scope = check(model, z3_time=30, cache_dir=tmp_path).properties["one_outcome"].proof.scope
     assert (scope.names, scope.fixed) == (("rounds",), (("servers", 3),))
+
+
+SWITCHED = """
+from quorate import *
+
+class M(Model):
+    k = Param(3, minimum=1)
+    is_full = Param(True)
+    Size = Int(0, {size})
+    on = Bool(init=is_full)
+    x = Int(0, k + 1, init=0)
+
+    @init
+    def start(self):
+        if self.on:
+            self.x = self.k
+
+    @action
+    def drain(self):
+        self.x = 0
+
+    @invariant
+    def fits(self):
+        return any(size >= self.x for size in self.Size)
+"""
+
+
+@pytest.mark.slow
+def test_a_scope_is_cached_separately_for_each_value_of_a_switch(probe, folder, tmp_path):
+    original, edited = (probe.load(SWITCHED.format(size=size), folder) for size in ("k", 3))
+    assert prove(original(), for_any=["k"], cache_dir=tmp_path).unbounded
+    assert prove(edited(is_full=False), for_any=["k"], cache_dir=tmp_path).unbounded
+    assert not check(edited(), z3_time=30, cache_dir=tmp_path).properties["fits"].proof.scope.free

@@ -150,8 +150,11 @@ class ActionDeclaration(_StepMethod):
         """Resolve the argument types. Raise `ProbabilityError` for an invalid probability or rate."""
         arguments = {name: resolver.type(kind) for name, kind in self.arguments.items()}
         message = None if self.message is None else self.message.resolve(resolver)
-        drawn = {name: random.resolve(arguments[name], resolver) for name, random in self.drawn.items()}
-        is_default = type(self.rate) is int and self.rate == 1
+        weighs = resolver.resolves_probabilities
+        drawn = {
+            name: random.resolve(arguments[name], resolver) if weighs else None for name, random in self.drawn.items()
+        }
+        is_default = not weighs or (type(self.rate) is int and self.rate == 1)
         rate = 1 if is_default else resolve_fraction(self.rate, resolver, f"the rate of {self.name}")
         if not rate:
             raise ProbabilityError(f"the rate of {self.name} is 0", hint="use require(...) to disable an action")

@@ -41,6 +41,8 @@ class Resolver:
 
     is_concrete = True
     """False if some parameters are symbolic, so that values of the resolved types cannot be constructed."""
+    resolves_probabilities = True
+    """False in a proof, which treats every random choice as nondeterministic."""
     max_nodes = 64
     max_size = MAX_SIZE
 

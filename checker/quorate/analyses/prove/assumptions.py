@@ -16,9 +16,10 @@ from quorate.compiler.ir_walk import walk_ir
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
 from quorate.data.verdict import PROVED_STATUSES, Proof
-from quorate.language.declarations import Node
+from quorate.language.declarations import Node, RecordConstant
 from quorate.language.model import Model
 from quorate.language.params import BinaryExpression, Param
+from quorate.language.types import IntType, Type
 from quorate.smt.statements import SymbolicStep
 
 
@@ -111,6 +112,8 @@ def proof_bounds(
     conditions = [*(guard.condition for guard, _ in guards), *(c.condition for c in constraint_clauses(system))]
     limit_uses = Counter(name for condition in conditions for name in _limit_parameters(condition) or ())
     uses = Counter(_parameter_uses(model, (*(owner.actions for owner in systems), system.constraints, *goals)))
+    # A property that ranges over `Int(0, k)` can depend on a bound `k` although it does not name it.
+    uses.update(name for node in walk_ir(tuple(goals)) if isinstance(node, ir.AllOf) for name in _limits_of(node.type))
     liftable = {name for name in free if uses[name] == limit_uses[name]}
 
     by_bound: dict[ProofBound, list[ir.Expr]] = {}
@@ -129,6 +132,14 @@ def proof_bounds(
     return tuple(bounds)
 
 
+def _limits_of(kind: Type) -> Iterator[str]:
+    """Yield the parameters in the bounds of the integer types within a type."""
+    if isinstance(kind, IntType):
+        yield from parameter_names(kind.bounds)
+    for part in kind.parts:
+        yield from _limits_of(part)
+
+
 def _is_within_guard(node: Any) -> bool:
     return isinstance(node, ir.Guard) and node.kind == "within"
 
@@ -145,10 +156,19 @@ def _parameter_uses(model: Model, parts: tuple[Any, ...]) -> Iterator[str]:
 
 
 def parameter_names(constant: Any) -> list[str]:
-    """Return the name of each parameter that occurs in a constant expression."""
-    if isinstance(constant, BinaryExpression):
-        return [*parameter_names(constant.left), *parameter_names(constant.right)]
-    return [str(constant)] if isinstance(constant, Param) else []
+    """Return the name of each parameter that occurs in a constant, such as an expression or an `init=` value."""
+    match constant:
+        case Param():
+            return [str(constant)]
+        case BinaryExpression():
+            return parameter_names((constant.left, constant.right))
+        case RecordConstant(fields=fields):
+            return parameter_names(fields)
+        case dict():
+            return parameter_names(list(constant.items()))
+        case list() | tuple() | set() | frozenset():
+            return [name for part in constant for name in parameter_names(part)]
+    return []
 
 
 def _limit_parameters(condition: ir.Expr) -> list[str] | None:

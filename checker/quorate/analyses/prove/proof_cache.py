@@ -148,7 +148,8 @@ def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: t
     system = parametric.system([prop for prop in properties if prop._is_provable])
     inits = compile_inits(model)
     variables = [(kind, model._declared[name].init) for name, kind in model.variables.items()]
-    return question_digest(system, inits, variables, resolver.conditions, _bound_texts(inits))
+    fixed = {name: value for name, value in model.parameters_in_use.items() if name not in free}
+    return question_digest(system, inits, variables, fixed, resolver.conditions, _bound_texts(inits))
 
 
 def _bound_texts(system: ir.System) -> list[str | None]:

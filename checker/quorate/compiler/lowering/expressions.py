@@ -399,6 +399,9 @@ class ExpressionLowerer(NameLowerer):
             return ir.Operate(BOOL, name, tuple(parts))
         ranges = [(p.type.lo, p.type.hi) if isinstance(p.type, IntType) else (0, 1) for p in parts]
         result_type = int_range(*row.interval(*ranges)) if row.interval else types[row.result]
+        if name == "floordiv" and parts[0].type == WIDE_INT and not self.model._resolver.is_concrete:
+            # A proof does not limit the dividend to that range, so its quotient has no known range either.
+            result_type = WIDE_INT
         site = None if row.fault_kind is None else self.new_site(row.fault_kind, node)
         overflow = self.new_site("overflow", node) if result_type == WIDE_INT else None
         return ir.Operate(result_type, name, tuple(parts), site, overflow)

@@ -16,7 +16,7 @@ from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, int
 from quorate.compiler.lowering.python_containers import tag_native
 from quorate.compiler.lowering.scope import Method, ModelRef, Scope, StaticValue
 from quorate.compiler.lowering.unions import UnionLowerer
-from quorate.data.errors import did_you_mean
+from quorate.data.errors import ParameterError, did_you_mean
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declaration_hints import DSL
 from quorate.language.declarations import Declaration
@@ -91,11 +91,15 @@ class NameLowerer(UnionLowerer):
         """Evaluate an expression over model parameters to an IR constant, which also records the expression."""
         value = evaluate_constant(declared, self.model.parameters_in_use)
         constant = self.to_constant(value)
-        if not isinstance(constant, ir.Const) or not isinstance(declared, Expression):
-            return constant or StaticValue(value)
-        kind = constant.type
-        if isinstance(kind, IntType):
-            kind = int_range(*self.model._resolver.constant_bounds(declared))
+        resolver = self.model._resolver
+        try:
+            if not isinstance(constant, ir.Const) or not isinstance(declared, Expression):
+                # The resolver of a parameterized proof refuses a value that depends on a free parameter.
+                return constant or StaticValue(evaluate_constant(declared, resolver.values))
+            is_number = isinstance(constant.type, IntType)
+            kind = int_range(*resolver.constant_bounds(declared)) if is_number else constant.type
+        except ParameterError as error:
+            raise self.error("Q801", f"cannot encode {declared}: {error}", None) from None
         return ir.Const(kind, constant.value, declared)
 
     @staticmethod

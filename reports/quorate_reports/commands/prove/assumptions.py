@@ -20,6 +20,7 @@ FAILURE_DESCRIPTIONS = {
     "capacity": "an exceeded capacity",
     "division": "a division by zero",
     "empty": "min() or max() of an empty collection",
+    "unassigned": "a variable left unassigned",
     "overflow": "an integer overflow",
 }
 PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement", "invariant": "linearizability"}

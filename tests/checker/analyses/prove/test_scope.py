@@ -6,7 +6,26 @@ Each model here is wrong, or does not load, only at sizes that no search reaches
 import pytest
 
 import quorate
-from quorate import History, Int, Map, Model, Node, Param, Record, Seq, Set, action, init, invariant, require
+from quorate import (
+    Bool,
+    Bound,
+    History,
+    Int,
+    Map,
+    Model,
+    Node,
+    Param,
+    Random,
+    Record,
+    Seq,
+    Set,
+    Var,
+    action,
+    init,
+    invariant,
+    require,
+    within,
+)
 from quorate.analyses.prove.parameterized import parametric_model, prover
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.compiler.build import ModelBuild
@@ -14,6 +33,8 @@ from quorate.data.errors import Exit, InternalError
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
+
+FIFTY = 50
 
 
 def attempt(model):
@@ -169,6 +190,60 @@ class FullAtOnce(Joining):
         return self.up <= self.team
 
 
+class LongKey(Log):
+    """`push` fails with k=10."""
+
+    seen = Map(Seq(Int(0, 0), Log.k // 2 + 4), Bool(), init=False)
+
+    def push(self):
+        super().push()
+        self.seen[self.log] = True
+
+    @invariant
+    def short(self):
+        return len(self.log) <= self.k
+
+
+class Halved(Log):
+    """Violated with k=100."""
+
+    half = Log.k / 2
+
+    @invariant
+    def differs(self):
+        return self.half != FIFTY
+
+
+class Unassigned(Log):
+    """`start` leaves an entry unassigned with k=11."""
+
+    Slot = Int(1, Log.k)
+    full = Map(Slot, Bool(), init=...)
+
+    @init
+    def start(self):
+        for slot in self.Slot:
+            if slot <= 10:
+                self.full[slot] = False
+
+    @invariant
+    def short(self):
+        return len(self.log) <= self.k
+
+
+class Quartic(Log):
+    """`push` fails with k=60,000."""
+
+    quotient = Int(0, 2, init=0)
+
+    def push(self):
+        self.quotient = self.k * self.k * self.k * self.k // 2305843009213693952
+
+    @invariant
+    def short(self):
+        return len(self.log) <= self.k
+
+
 class Small(Joining):
     @invariant
     def small(self):
@@ -196,7 +271,25 @@ class SpareHistory(Small):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "model",
-    [Teams, Member, Stored, Copied, Tail, Shorter, Boxed, Crowd, Seats, FullAtOnce, Spare, Counted, SpareHistory],
+    [
+        Teams,
+        Member,
+        Stored,
+        Copied,
+        Tail,
+        Shorter,
+        Boxed,
+        Crowd,
+        Seats,
+        FullAtOnce,
+        Spare,
+        Counted,
+        SpareHistory,
+        LongKey,
+        Halved,
+        Unassigned,
+        Quartic,
+    ],
 )
 def test_a_claim_that_fails_only_at_a_large_size_is_not_proved_outright(model):
     assert not is_proved_outright(model)
@@ -212,6 +305,78 @@ def test_an_invalid_declaration_restricts_the_scope(model):
 @pytest.mark.slow
 def test_a_history_variable_cannot_restrict_the_scope():
     assert quorate.prove(SpareHistory, unbounded=["k"], workers=1).exit_code == Exit.INCONCLUSIVE
+
+
+class FiveNodes(Model):
+    N = Node(5)
+    up = Set(N, init=set())
+
+    @action(i=N)
+    def join(self, i):
+        self.up.add(i)
+
+
+class ThreeNodes(FiveNodes):
+    N = Node(3)
+
+    @invariant
+    def fits(self):
+        return len(self.up) <= len(self.N)
+
+
+@pytest.mark.slow
+def test_a_hidden_node_type_keeps_its_own_size():
+    assert quorate.prove(ThreeNodes, for_any=["N"], workers=1).exit_code == Exit.SAFETY
+
+
+class Bounded(Model):
+    k = Bound(3, minimum=1)
+    used = Int(0, k + 1, init=0)
+
+    @action(is_lost=Random(Bool(), {True: k / 10}))
+    def take(self, is_lost):
+        within(self.used < self.k)
+        self.used += 1
+
+
+class Unrestricted(Bounded):
+    Unused = Int(0, 100)
+
+    @invariant
+    def safe(self):
+        return self.used != -1
+
+
+class RangesOverTheBound(Bounded):
+    Slot = Int(0, Bounded.k)
+
+    @invariant
+    def safe(self):
+        return any(slot >= self.used for slot in self.Slot)
+
+
+class StoresTheBound(Bounded):
+    Limits = Record(most=Int(0, Bounded.k))
+    limits = Var(Limits, init=Limits(most=Bounded.k))
+
+    @invariant
+    def safe(self):
+        return self.limits.most >= 1
+
+
+class CannotGrow(Bounded):
+    Spare = Int(0, 9 - Bounded.k)
+
+    @invariant
+    def safe(self):
+        return self.used <= 9
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("model", [Unrestricted, RangesOverTheBound, StoresTheBound, CannotGrow])
+def test_a_bound_is_an_assumption_if_the_proof_can_depend_on_its_limit(model):
+    [goal] = attempt(model).goals
+    assert goal.proof.bounds == (() if model is Unrestricted else ("self.used < self.k",))
 
 
 class Related(Model):

@@ -33,6 +33,7 @@ from quorate.smt.terms import BoolTerm, and_, implies, or_
 
 UNBOUNDED_COUNT = IntType(0, UNBOUNDED)
 """The type of message multiplicities in a bag."""
+MAX_CHAIN_LENGTH = 32
 MAX_UNROLLED_LENGTH = 2
 """The longest sequence in a message, key or element that is split into one case per length."""
 
@@ -111,6 +112,11 @@ class FirstOrderMap(FirstOrderFunction):
 
     def lookup(self, pairs: Sequence[tuple[Value, Value]], key: Value) -> Value:
         """Return the value for `key` in a map literal, as an if-then-else chain over `pairs`."""
+        if len(pairs) > MAX_CHAIN_LENGTH:
+            # Split in halves, because a term's depth is limited by recursion.
+            first, second = pairs[: len(pairs) // 2], pairs[len(pairs) // 2 :]
+            is_first = or_(*(self.keys.equal(key, candidate) for candidate, _ in first))
+            return ite(is_first, self.lookup(first, key), self.lookup(second, key))
         result = pairs[-1][1]
         for candidate, value in pairs[-2::-1]:
             result = ite(self.keys.equal(key, candidate), value, result)

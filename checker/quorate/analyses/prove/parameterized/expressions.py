@@ -144,8 +144,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
     def eval_index(self, node: ir.Index) -> Value:
         container, index = self.evaluate(node.container), self.storable(node.index)
         if isinstance(node.container.type, MapType):
-            if node.container.type.key_type.has_unenforced_capacity:
-                raise CannotEncode("unsupported lookup in a map whose keys have a length that depends on a parameter")
+            require_bounded_keys(node.container.type)
             return container(index)
         return container.at(self.checked_index(container, index, original_type(node.index), node.site))
 
@@ -518,6 +517,12 @@ class ParameterizedEvaluator(SymbolicExecutor):
         attained.append(is_empty if default is None or is_optional else and_(is_empty, equal_terms(best, default)))
         extreme = self.theory.skolem_term(best, and_(or_(*attained), *bounds))
         return ite(is_empty, default, Maybe(True, extreme)) if is_optional else extreme
+
+
+def require_bounded_keys(kind: MapType) -> None:
+    """Raise CannotEncode if a key may be too long for the map, which fails in Python but not in the encoding."""
+    if kind.key_type.has_unenforced_capacity:
+        raise CannotEncode("unsupported access to a map whose keys have a length that depends on a parameter")
 
 
 def original_type(node: ir.Expr) -> Type:

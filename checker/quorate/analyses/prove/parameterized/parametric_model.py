@@ -25,6 +25,7 @@ from quorate.language.params import (
     BinaryExpression,
     Constant,
     Expression,
+    NodeCount,
     Param,
     ScaledCapacity,
     evaluate_constant,
@@ -100,13 +101,30 @@ class LoadCondition:
     declaration: str
 
 
+class _FixedValues(dict[str, Constant]):
+    """Parameter values that refuse a read of a free parameter, which would silently fix it at its current value."""
+
+    def __init__(self, values: Mapping[str, Constant], free: Mapping[str, Param]) -> None:
+        super().__init__({name: param.default for name, param in free.items()}, **values)
+        self._free = free
+
+    def __getitem__(self, name: str) -> Constant:
+        if name in self._free:
+            raise ParameterError(f"{name} is used where the value must not depend on a free parameter")
+        return super().__getitem__(name)
+
+    def get(self, name: str, default: Any = None) -> Any:
+        return self[name] if name in self else default  # noqa: SIM401 - this defines `get`
+
+
 class ParametricResolver(Resolver):
     """A type resolver that keeps the `free` parameters symbolic, and collects the `conditions` on their values."""
 
     is_concrete = False
+    resolves_probabilities = False
 
     def __init__(self, values: dict[str, Constant], free: dict[str, Param]) -> None:
-        super().__init__(values)
+        super().__init__(_FixedValues(values, free))
         self.free = free
         self.conditions: list[LoadCondition] = []
         self.declaration = ""
@@ -154,8 +172,11 @@ class ParametricResolver(Resolver):
 
     def constant_bounds(self, value: int | Expression) -> tuple[int, int]:
         if not self.is_symbolic(value):
-            return super().constant_bounds(value)
+            number = self.operand(value)
+            return number, number
         if isinstance(value, BinaryExpression):
+            if value.function not in OPERATOR_BY_FUNCTION:
+                raise ParameterError(f"the fraction {value} depends on a free parameter")
             interval = OPERATOR_BY_FUNCTION[value.function].interval
             assert interval is not None
             return interval(self.constant_bounds(value.left), self.constant_bounds(value.right))
@@ -163,6 +184,11 @@ class ParametricResolver(Resolver):
             return value.declared, WIDE_INT.hi
         assert isinstance(value, Param)
         return self.minimum(str(value.name)), WIDE_INT.hi
+
+    def operand(self, constant: int | Expression) -> int:
+        """Evaluate a concrete operand of arithmetic, in which a boolean counts as 0 or 1."""
+        value = evaluate_constant(constant, self.values)
+        return int(value) if isinstance(value, int) else self.resolve_int(constant, "a constant")
 
     def resolve_int(self, value: Any, role: str) -> int:
         if self.is_symbolic(value):
@@ -188,6 +214,7 @@ class ParametricResolver(Resolver):
     def _build_type(self, declaration: Declaration) -> Type:
         match declaration:
             case Node() if self.is_symbolic(declaration.n):
+                self._check_count_is_current(declaration.n)
                 self.require(1, declaration.n)
                 return ParametricNodeType(declaration)
             case Map():
@@ -201,6 +228,11 @@ class ParametricResolver(Resolver):
             case Network():
                 return self._build_network_type(declaration)
         return declaration.resolve(self)
+
+    def _check_count_is_current(self, count: int | Expression) -> None:
+        """Refuse an inherited `Node(5)` that a subclass hides with `Node(3)`. One parameter cannot stand for both."""
+        if isinstance(count, NodeCount) and count.default != self.free[str(count.name)].default:
+            raise ParameterError(f"two node types of different sizes are named {count.name}")
 
     def _build_network_type(self, declaration: Network) -> Type:
         messages: Any = tuple(self.type(message) for message in declaration.messages)
@@ -285,10 +317,14 @@ def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, Param
             raise ParameterError(f"the parameter {name} is not an integer: it is {declared[name].allowed()}")
     resolver = ParametricResolver(dict(model.parameters_in_use), {name: declared[name] for name in names})
     diagnostics = tuple(_resolve_declarations(model, resolver))
+    clone = copy.copy(model)
+    if not diagnostics:
+        try:
+            clone._resolve_declarations(resolver)
+        except ParameterError as error:
+            diagnostics = (Diagnostic("Q801", f"cannot encode the actions: {error}"),)
     if diagnostics:
         raise LoadError(f"cannot encode {type(model).__name__} for a parameterized proof", diagnostics=diagnostics)
-    clone = copy.copy(model)
-    clone._resolve_declarations(resolver)
     return clone, resolver
 
 

@@ -252,5 +252,7 @@ def _collect_assumptions(
     system = solver.system
     clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in safety.clauses]
     proved = [system.properties[goal] for goal in goals]
-    bounds = proof_bounds(solver.model, system, free, proved, clauses, solver.network_limits)
+    # A bound is no restriction only if its limit can grow without end.
+    unlimited = () if scope.is_restricted else free
+    bounds = proof_bounds(solver.model, system, unlimited, proved, clauses, solver.network_limits)
     return ProofAssumptions(bounds, safety.failures, scope)

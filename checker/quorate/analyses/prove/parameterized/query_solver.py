@@ -135,16 +135,18 @@ class ParameterizedSolver:
     @functools.cached_property
     def initial_steps(self) -> tuple[ParameterizedStep, ...]:
         """The initial states: one step per `@init` method, or a single step to the declared initial values."""
-        declared = [self._declared_value(name) for name in self.model.variables]
-        inits = self.inits
-        if not inits.actions:
-            return (ParameterizedStep(True, declared),)
-        return tuple(encode_action(self.theory, inits, number, declared, {}) for number in range(len(inits.actions)))
+        return self._encode_inits("unset")
 
-    def _declared_value(self, name: str) -> Value:
-        """Return a variable's declared initial value, or an unconstrained value if an `@init` method sets it."""
-        encoding, init = self.theory.encoding(dict(self.system.variables)[name]), self.model._declared[name].init
-        return encoding.unknown(f"unset {name}") if init is ... else encoding.initial(init)
+    def _encode_inits(self, prefix: str) -> tuple[ParameterizedStep, ...]:
+        """Encode the initial steps. A variable that `@init` must set starts as an unknown whose name has `prefix`."""
+        declared = []
+        for name, kind in self.system.variables:
+            encoding = self.theory.encoding(kind)
+            init = self.model._declared[name].init
+            declared.append(encoding.unknown(f"{prefix} {name}") if init is ... else encoding.initial(init))
+        if not self.inits.actions:
+            return (ParameterizedStep(True, declared),)
+        return tuple(encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))
 
     # -- queries
 
@@ -242,7 +244,13 @@ class ParameterizedSolver:
         """Yield each way in which an `@init` method, or a constraint on an initial state, may fail."""
         query = Query("no failure", -1, seconds=seconds)
         names = [init.name for init in self.inits.actions] or ["init"]
-        for name, step in zip(names, self.initial_steps, strict=True):
+        for name, step, twin in zip(names, self.initial_steps, self._encode_inits("also unset"), strict=True):
+            # A part that the method leaves unassigned differs between two runs that start from different unknowns.
+            for (variable, kind), value, other in zip(self.system.variables, step.after, twin.after, strict=True):
+                if self.model._declared[variable].init is ...:
+                    is_unassigned = and_(step.enabled, not_(self.theory.encoding(kind).equal(value, other)))
+                    if self._rule_out(is_unassigned, {}, set(), query, time.perf_counter()).status != "yes":
+                        yield PossibleFailure(name, "unassigned")
             # A constraint's sites are numbered in another system than those of an `@init` method.
             for system, failures in ((self.inits, step.failures), (self.system, self._constraint_failures(step))):
                 for site, fails in _group_by_site(failures).items():

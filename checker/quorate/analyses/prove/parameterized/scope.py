@@ -18,7 +18,7 @@ from quorate.language.params import evaluate_constant
 from quorate.language.types import WIDE_INT
 from quorate.smt.terms import BoolTerm, in_range
 
-PRACTICAL_LIMIT = 1_000_000
+PRACTICAL_LIMIT = 2**20
 """Every proof assumes that integers stay within 2**61. The scope mentions that only if smaller values are affected."""
 
 

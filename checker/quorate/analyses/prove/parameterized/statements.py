@@ -13,7 +13,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized import sequences
-from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator, original_type
+from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator, original_type, require_bounded_keys
 from quorate.analyses.prove.parameterized.fifo_channels import encode_receive
 from quorate.analyses.prove.parameterized.loops import (
     ParallelLoopSummary,
@@ -232,6 +232,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             return sequences.replace_at(value, index, self._replace_at_path(kind.element, value.at(index), rest, new))
         if not isinstance(kind, MapType):
             raise CannotEncode(f"unsupported assignment to a part of {kind.describe()}")
+        require_bounded_keys(kind)
         cell = self._replace_at_path(kind.value_type, value(key), rest, new)
         return lambda other: ite(self.theory.encoding(kind.key_type).equal(other, key), cell, value(other))
 

@@ -52,7 +52,7 @@ class SymbolicParameters:
     def term(self, constant: int | Expression) -> IntTerm:
         """Translate a constant expression to a z3 term, or to an int if it is concrete."""
         if not self.is_symbolic(constant):
-            return self.resolver.resolve_int(constant, "a constant")
+            return self.resolver.operand(constant)
         if isinstance(constant, Param):
             return self.symbols[str(constant.name)]
         if (problem := self.resolver.why_undefined(constant)) is not None:

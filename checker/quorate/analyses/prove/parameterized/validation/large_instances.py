@@ -8,9 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from quorate.analyses.prove.parameterized.parametric_model import ParametricResolver
+from quorate.analyses.prove.parameterized.scope import PRACTICAL_LIMIT
+from quorate.analyses.prove.parameterized.validation.sample_cost import SampleCost
 from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import ParameterError
 from quorate.language.declarations import Resolver
 from quorate.language.model import Model
@@ -25,35 +27,29 @@ from quorate.language.types import (
     SeqType,
     SetType,
     Type,
-    UnionType,
 )
 
 SMALL_SIZE = 7
 """The largest size that the rounds on small instances cover."""
-MAX_CONSTANT = 2**32
-"""Larger numbers are limits of the machine, not of the model."""
 MAX_COST = 20_000
 """The most cells in a sampled state, and the most loop iterations in one evaluation by Python."""
-EXPONENTIAL = 64
-"""The degree of a cost that no polynomial bounds. It exceeds `MAX_COST` at every size."""
 
 
 def large_assignments(
-    systems: Sequence[ir.System], resolver: ParametricResolver
+    model: Model, systems: Sequence[ir.System], resolver: ParametricResolver
 ) -> Iterator[tuple[int, dict[str, int]]]:
     """Yield sizes just beyond the model's constants, each with values for the free parameters to raise to that size.
 
     All parameters are raised together first, then one at a time. Sizes at which sampling is too costly are left out.
     """
-    degree = max(_cost_degree(system) for system in systems)
     beyond = {abs(constant) + 1 for constant in _constants(systems, resolver)}
-    sizes = sorted(size for size in beyond if SMALL_SIZE < size <= MAX_CONSTANT and size**degree <= MAX_COST)
+    sizes = sorted(size for size in beyond if SMALL_SIZE < size <= PRACTICAL_LIMIT)
     names = list(resolver.free)
     groups = [names, *([name] for name in names if len(names) > 1)]
     for group in groups:
         for size in sizes:
             values = {name: size for name in group if _is_allowed(resolver, name, size)}
-            if values:
+            if values and SampleCost({**model.parameters_in_use, **values}, size).of(systems) <= MAX_COST:
                 yield size, values
 
 
@@ -98,57 +94,10 @@ def _literals(constant: Any) -> Iterator[int]:
         yield constant
 
 
-# -- the cost of a sample, as the degree of a polynomial in the size
-
-
-def _cost_degree(system: ir.System) -> int:
-    arguments = [choice.domain.type for action in system.actions for choice in action.choices]
-    stored = [*(kind for _, kind in system.variables), *arguments]
-    return max(_loop_degree((system.actions, system.properties)), *map(_storage_degree, stored))
-
-
-def _storage_degree(kind: Type) -> int:
-    match kind:
-        case MapType():
-            return _cardinality_degree(kind.key_type) + _storage_degree(kind.value_type)
-        case SeqType() | SetType() | BagType():
-            return int(kind.is_parametric) + _storage_degree(kind.element)
-    return max(map(_storage_degree, kind.parts), default=0)
-
-
-def _cardinality_degree(kind: Type) -> int:
-    if not kind.is_parametric:
-        return 0
-    if kind.is_scalar:
-        return 1
-    if isinstance(kind, RecordType | OptionType | UnionType):
-        degrees = map(_cardinality_degree, kind.parts)
-        return sum(degrees) if isinstance(kind, RecordType) else max(degrees)
-    return EXPONENTIAL
-
-
-def _loop_degree(node: Any) -> int:
-    inner = max(map(_loop_degree, child_nodes(node)), default=0)
-    match node:
-        case ir.Fold(loops=loops):
-            return inner + sum(_domain_degree(loop.domain) for loop in loops)
-        case ir.For(domain=domain):
-            return inner + _domain_degree(domain)
-        case ir.Operate(type=SetType(element=element), operator="full"):
-            return _cardinality_degree(element)
-    return inner
-
-
-def _domain_degree(domain: ir.Domain) -> int:
-    return _cardinality_degree(domain.type) if isinstance(domain, ir.AllOf) else 1
-
-
-# -- instances and states
-
-
 class _UnlimitedResolver(Resolver):
     """A resolver without the size limits of the search, which do not apply to Python."""
 
+    resolves_probabilities = False
     max_nodes = sys.maxsize
     max_size = sys.maxsize
 

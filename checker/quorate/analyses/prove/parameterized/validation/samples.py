@@ -89,8 +89,7 @@ class InstanceSampler:
             attempts = itertools.islice(model.initial_transitions(random), 40)
             self.initial_steps += itertools.islice((start for start in attempts if start.state is not None), starts)
         except LoadError as error:
-            # An error with diagnostics means that a variable stays unassigned, which the encoding allows for.
-            self.init_failure = None if error.diagnostics else error
+            self.init_failure = error
         self.states = [start.state for start in self.initial_steps if start.state is not None]
         self.states += [self._random_state() for _ in range(3)]
 

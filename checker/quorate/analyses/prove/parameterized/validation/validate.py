@@ -54,6 +54,8 @@ STATES_PER_ROUND = 8
 STEP_ATTEMPTS, RETRY_ATTEMPTS = 12, 30
 """The number of states that a round tries when searching for an enabled step of an action."""
 AXIOM_INSTANCES = 6
+MAX_OTHER_PROBES = 100
+"""The most elements of the old and new value at which a large set or bag is compared."""
 MAX_PROBES = 32
 """A set or bag with at most this many possible elements is compared at all of them."""
 
@@ -120,7 +122,8 @@ class EncodingValidator:
         """Run a round just beyond each constant of the model, while the budget for large instances lasts."""
         self.random = random
         self.budget = self.structure.work + LARGE_WORK_BUDGET
-        for size, values in large_assignments((self.solver.system, self.solver.inits), self.world.params.resolver):
+        systems = (self.solver.system, self.solver.inits)
+        for size, values in large_assignments(model, systems, self.world.params.resolver):
             if self.structure.work > self.budget:
                 return
             instance = large_instance(model, values)
@@ -301,6 +304,7 @@ class EncodingValidator:
                 lambda: ValueView(self.world, self.structure.converter, self._kinds[index], symbolic),  # noqa: B023
             )
             others = [*_nested_elements(old), *_nested_elements(native), *step.arguments.values()]
+            others = others[-MAX_OTHER_PROBES:]
             for scalar in view.scalars(native, lambda kind: self._probes(kind, others), self.structure.add_collection):  # noqa: B023
                 self.structure.work += 8
                 yield name, *scalar
