@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from quorate import Adapter, Int, action
+from quorate import Adapter, Int, UsageError, action
 from quorate_models.etcd_raft import EtcdRaft
 
 FIRST = 5
@@ -51,7 +51,7 @@ class EtcdLog(Adapter):
 
     def observe(self, line: Any) -> dict[str, Any] | None:
         """Return the model step for a log line, or None if it has none."""
-        event = line["event"]
+        event = _traced_event(line)
         i, message = server(event["nid"]), event.get("msg")
         before, committed = self.committed[i], max(event["state"]["commit"] - FIRST, 0)
         self.committed[i] = committed
@@ -86,6 +86,15 @@ class EtcdLog(Adapter):
                 behind = min(max(min(self.committed[leader], n) - committed, 0), MOST_BEHIND)
                 return step("append_entries", i=leader, j=i, n=max(n, 0), behind=behind)
         return None
+
+
+def _traced_event(line: Any) -> Any:
+    """Return the event in a line of the library's trace. Raises UsageError for a line of any other log."""
+    event = line.get("event") if isinstance(line, dict) else None
+    if not isinstance(event, dict) or not event.keys() >= {"name", "nid", "state"}:
+        hint = "pass the output of the library's TraceLogger; etcd's ordinary log needs an adapter of your own"
+        raise UsageError("EtcdLog reads only the trace of a raft library built with the tag with_tla", hint=hint)
+    return event
 
 
 def server(number: str) -> str:
