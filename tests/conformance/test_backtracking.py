@@ -8,11 +8,13 @@ import pytest
 
 from quorate import Int, Model, Set, Var, action, elements, require
 from quorate.analyses.conformance import backtracking, configurations, monitor
-from quorate.analyses.conformance.backtracking import Linearization, OverlapLimitError
+from quorate.analyses.conformance.automaton import MonitorAutomaton
+from quorate.analyses.conformance.backtracking import Linearization
 from quorate.analyses.conformance.event import ConformanceFailure, Event
+from quorate.analyses.conformance.limits import MonitorLimitError
 from quorate.analyses.conformance.logs.line import LogEvent
 from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.errors import Exit
 
 SIZE = 3
@@ -49,7 +51,7 @@ class Cell(Model):
 
 @dataclass
 class Call:
-    """A call and the lines of its start and end. `after` is the value of the cell that its last line reports."""
+    """A call and the lines of its start and end. `after` is the resulting value, if its last line reports it."""
 
     action: str
     inputs: dict
@@ -75,19 +77,18 @@ def apply(call, values, hidden):
     """Return the values that the cell may have after a call, given those that it may have had before."""
     values = values | {0} if hidden and 2 in values else values
     v = call.inputs.get("v")
-    return {
+    results = {
         {"write": v, "increment": (x + 1) % SIZE, "claim": x or v}.get(call.action, x)
         for x in values
         if call.outputs.get("result", x) == x
     }
+    return results if call.after is None else results & {call.after}
 
 
 def is_linearizable(calls, last_line, hidden):
     """Try every order of the calls that ended by `last_line`, with every subset of the other calls that began."""
     ended = [call for call in calls if call.end is not None and call.end <= last_line]
     pending = [Call(c.action, c.inputs, {}, c.begin, None) for c in calls if c.begin <= last_line and c not in ended]
-    # A reported state is an instantaneous read, just after its line.
-    ended += [Call("read", {}, {"result": c.after}, c.end + 0.5, c.end + 0.5) for c in ended if c.after is not None]
 
     def has_order(values, left):
         if all(call.end is None for call in left):
@@ -238,7 +239,7 @@ def test_result_that_contradicts_an_overlapping_step_has_a_reason(monkeypatch, m
 @pytest.mark.slow
 def test_limit_is_inconclusive_and_names_the_line_and_the_open_operations(monkeypatch):
     lower_limits(monkeypatch)
-    with pytest.raises(OverlapLimitError, match=r"inconclusive at line 41: .* 20 operations open") as raised:
+    with pytest.raises(MonitorLimitError, match=r"inconclusive at line 41: .* 20 operations open") as raised:
         validate_log(Counter(), [*overlapping([("put", {"v": v}) for v in range(20)]), get(41, 50)])
     assert raised.value.exit_code == Exit.INCONCLUSIVE
 
@@ -247,7 +248,7 @@ def test_limit_is_inconclusive_and_names_the_line_and_the_open_operations(monkey
 def test_undecided_slice_never_passes_and_hides_no_violation_in_another(monkeypatch):
     lower_limits(monkeypatch)
     log = [*overlapping([("put", {"v": v}) for v in range(20)], node="a"), get(41, 50, "a"), get(42, 51, "a")]
-    with pytest.raises(OverlapLimitError, match="line 41"):
+    with pytest.raises(MonitorLimitError, match="line 41"):
         validate_log(Counter(), [*log, get(43, 0, "b"), get(44, 0)])
     assert validate_log(Counter(), [*log, get(43, 1, "b")], explain=True).event.line == 43
 
@@ -273,7 +274,7 @@ def test_rejection_after_discarding_events_is_inconclusive(monkeypatch):
     lower_limits(monkeypatch)
     log = [*overlapping([("put", {"v": v}) for v in range(20)]), *(get(line, 19) for line in range(41, 141))]
     assert isinstance(validate_log(Counter(), log), ConformingLog)
-    with pytest.raises(OverlapLimitError, match="line 141"):
+    with pytest.raises(MonitorLimitError, match="line 141"):
         validate_log(Counter(), [*log, get(141, 50)])
 
 

@@ -5,10 +5,12 @@ import random
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, action, receive
+from quorate.analyses.conformance import automaton
 from quorate.analyses.conformance import monitor as judges
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.matching_steps import CompiledEngine, PythonEngine
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.trace_values import to_python
 from quorate.language.state import value_to_data
 from quorate_models.lock_server import LockServer
@@ -98,6 +100,7 @@ def test_monitor_can_switch_to_machine_code_mid_trace():
 def test_monitor_recomputes_evicted_cache_entries(monkeypatch):
     """The monitor's caches are bounded. It must still follow and reconstruct an execution that exceeds them."""
     monkeypatch.setattr(judges, "MAX_CACHE_ENTRIES", 3)
+    monkeypatch.setattr(automaton, "MAX_CACHE_ENTRIES", 3)
     model, rng = TwoPhaseCommit(resource_managers=2), random.Random(1)
     rules, ambiguous = MonitorAutomaton(model), 0
     for _ in range(10):

@@ -6,12 +6,8 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.data.errors import UsageError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
-
-MAX_POSSIBLE_STATES = 10_000
-"""The maximum number of states that may be possible at once."""
 
 
 def match_any(_: Any) -> bool:
@@ -50,17 +46,3 @@ def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterat
             transition = model._run_action(action, arguments, before) if pattern.arguments(arguments) else None
             if transition is not None:
                 yield transition
-
-
-class CandidateStateLimit:
-    """A cap on the number of model states consistent with the observations. `hint` suggests how to reduce them."""
-
-    def __init__(self, hint: str, interrupted: Callable[[], bool] = lambda: False) -> None:
-        self.hint, self.interrupted = hint, interrupted
-
-    def check(self, count: int) -> None:
-        """Raise KeyboardInterrupt if interrupted, or UsageError if `count` exceeds `MAX_POSSIBLE_STATES`."""
-        if self.interrupted():
-            raise KeyboardInterrupt
-        if count > MAX_POSSIBLE_STATES:
-            raise UsageError(f"more than {MAX_POSSIBLE_STATES:,} model states match the observations", hint=self.hint)

@@ -14,7 +14,7 @@ from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from importlib import import_module
 from pathlib import Path
-from typing import BinaryIO
+from typing import Any, BinaryIO
 from unicodedata import normalize
 
 from quorate.data.errors import QuorateError, UsageError
@@ -80,9 +80,19 @@ class LogLines:
     Invalid UTF-8 is read as Windows-1252, because a log cannot be regenerated; `fallback_line` is the first line for
     which that happened. Iteration raises UsageError for unreadable input, and for a line of `MAX_INPUT_BYTES`
     characters or more unless `split_long` is set, in which case the line arrives in pieces of that size.
+
+    `on_wait` is called periodically while the file or pipe has no new data, and may raise to end the iteration.
     """
 
-    def __init__(self, path: Path, should_stop: Callable[[], bool] = lambda: True, *, split_long: bool = False) -> None:
+    def __init__(
+        self,
+        path: Path,
+        should_stop: Callable[[], bool] = lambda: True,
+        *,
+        split_long: bool = False,
+        on_wait: Callable[[], None] | None = None,
+    ) -> None:
+        self.on_wait = on_wait
         self.path, self.should_stop, self.split_long = path, should_stop, split_long
         self.fallback_line: int | None = None
         self._deadline: float | None = None
@@ -93,7 +103,7 @@ class LogLines:
             self._deadline = time.monotonic() + PIPE_GRACE_SECONDS
 
     def __iter__(self) -> Iterator[str]:
-        with _open_decompressed(self.path) as file:
+        with _open_decompressed(self.path, self.on_wait) as file:
             encoding = _detect_encoding(file.peek(4)[:4])  # type: ignore[attr-defined]
             errors = "surrogateescape" if encoding in UTF_8 else "replace"
             lines = io.TextIOWrapper(file, encoding, errors)
@@ -116,6 +126,8 @@ class LogLines:
                     yield partial
                 return
             if not line:
+                if self.on_wait is not None:
+                    self.on_wait()
                 time.sleep(POLL_SECONDS)
 
     def _clean_line(self, line: str, number: int) -> str:
@@ -128,6 +140,33 @@ class LogLines:
         if decoded != line and self.fallback_line is None:
             self.fallback_line = number
         return decoded
+
+
+class _PolledPipe(io.RawIOBase):
+    """A pipe that calls `on_wait` periodically while a read waits for data."""
+
+    def __init__(self, file: io.BufferedReader, on_wait: Callable[[], None]) -> None:
+        self._file = file
+        self._on_wait = on_wait
+
+    def readable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return self._file.fileno()
+
+    def readinto(self, buffer: Any) -> int:
+        import select
+
+        try:
+            while not select.select([self], [], [], POLL_SECONDS)[0]:
+                self._on_wait()
+        except OSError:
+            # Windows cannot poll a pipe, and an in-memory stream has no descriptor.
+            return self._file.readinto(buffer)
+        data = os.read(self.fileno(), len(buffer))
+        buffer[: len(data)] = data
+        return len(data)
 
 
 def _is_readable_by(pipe: io.TextIOWrapper, deadline: float) -> bool:
@@ -173,10 +212,11 @@ def _pipe_identity(path: Path) -> Hashable | None:
 
 
 @contextmanager
-def _open_decompressed(path: Path) -> Iterator[BinaryIO]:
+def _open_decompressed(path: Path, on_wait: Callable[[], None] | None = None) -> Iterator[BinaryIO]:
     """Open a file with transparent decompression, and convert errors in opening or reading it to UsageError."""
     try:
-        with _open_binary(path) as file:
+        with _open_binary(path) as raw:
+            file = raw if on_wait is None or not is_piped(path) else io.BufferedReader(_PolledPipe(raw, on_wait))
             module = next((module for magic, module in DECOMPRESSORS.items() if file.peek(6).startswith(magic)), None)
             yield file if module is None else import_module(module).open(file)
     except (QuorateError, MemoryError):

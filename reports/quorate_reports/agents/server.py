@@ -186,10 +186,10 @@ class McpTools:
         files = map(self.project.resolve_file, [log] if isinstance(log, str) else log)
         skew_flags = [] if clock_skew is None else [f"--clock-skew={clock_skew}"]
         return await self._run(
-            ["check-log", self.project.resolve_model(adapter), *files, *skew_flags],
+            ["check-log", self.project.resolve_model(adapter), *files, *skew_flags, self._max_time()],
             good="the log conforms to the model",
             fails="the model forbids the line shown: decide whether the program or the model is wrong",
-            not_known="follow the hint: make the adapter read or ignore the skipped line, or lower clock_skew",
+            not_known="follow the hint: report more steps, read or ignore the skipped line, or lower clock_skew",
         )
 
     async def receipt(self, model: str, tests: list[str] | None = None) -> ToolAnswer:

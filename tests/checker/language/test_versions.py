@@ -25,8 +25,8 @@ from quorate import (
     rerun,
     step_invariant,
 )
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.compiler.lint import lint
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated

@@ -60,9 +60,12 @@ class Adapter:
         """Translate a log line into an event of the model, or return None if the line is irrelevant.
 
         An event looks like `{"action": "take", "arguments": {"w": "w1"}, "state": {"charges": 0}}`; omit any unknown
-        part. `line` is a dict if it is a JSON object or a log record with `extra` values, and otherwise a string. The
-        default implementation requires every line to be such an event already. Add `"time"` if the line has its
-        timestamp in an unusual place.
+        part. The state is the one directly after the action. `line` is a dict if it is a JSON object or a log record
+        with `extra` values, and otherwise a string. The default implementation requires every line to be such an event
+        already. Add `"time"` if the line has its timestamp in an unusual place.
+
+        If a step has two lines, add `"begins": id` to the first. For the second, return `{"ends": id}` with any
+        results, or `{"cancels": id}` if the step definitely did not happen.
         """
         if not isinstance(line, Mapping):
             hint = "define observe(line) to return a dict with action, arguments and state, or None"

@@ -1,4 +1,4 @@
-"""Monitoring by backtracking, for when too many calls overlap to track every configuration.
+"""Monitoring by backtracking, for when overlapping calls or hidden steps allow too many configurations to track.
 
 The monitor then keeps one linearization and extends it with each event. If an event does not fit, it searches again
 from ever earlier points, and finally from the last position at which it knew every configuration.
@@ -24,7 +24,6 @@ from quorate.analyses.conformance.linearization_search import (
     PathNode,
     SearchOrder,
 )
-from quorate.data.errors import Exit, UsageError
 
 MAX_CONFIGS_PER_EVENT = 50_000
 """The most configurations that an exhaustive search may visit between two events."""
@@ -37,18 +36,12 @@ FIRST_CHECKPOINT, MAX_WINDOW = 500, 64_000
 CHECKPOINT_BUDGET_PER_EVENT = 5
 
 
-class OverlapLimitError(UsageError):
-    """Too many operations overlap to decide whether `event` is allowed, so the verdict is inconclusive."""
+class UndecidedSearchError(Exception):
+    """The search for a linearization reached a limit, with up to `open_calls` calls pending at once."""
 
-    exit_code = Exit.INCONCLUSIVE
-
-    def __init__(self, event: Event, open_calls: int) -> None:
-        place = f"line {event.line}" if event.text else f"step {event.line}"
-        super().__init__(
-            f"inconclusive at {place}: too many orders to search, with up to {open_calls:,} operations open at once",
-            hint="report more arguments and results, hide fewer actions, or check independent keys separately with per",
-        )
-        self.event, self.open_calls = event, open_calls
+    def __init__(self, open_calls: int) -> None:
+        super().__init__()
+        self.open_calls = open_calls
 
 
 class Linearization(ConfigSet):
@@ -86,8 +79,8 @@ class Linearization(ConfigSet):
         return node, observations[::-1]
 
     def extend(self, search: LinearizationSearch, observation: Observation) -> Linearization | None:
-        """Return a linearization that also matches `observation`, or None if there is none. Raises OverlapLimitError if
-        the search cannot decide."""
+        """Return a linearization that also matches `observation`, or None if there is none. Raises UndecidedSearchError
+        if the search cannot decide."""
         end = self._search_recent(search, observation) or self._search_all(search, observation)
         calls = {slot: call for slot, call in observation.calls.items() if slot != observation.slot}
         return None if end is None else Linearization(self.roots, end, self.length + 1, calls)
@@ -118,7 +111,7 @@ class Linearization(ConfigSet):
                 end = next(search.paths(roots, observations, order, max_total=inf, max_per_level=limit), None)
             if end is not None or self.roots:
                 return end
-        raise OverlapLimitError(observation.event, max(len(seen.calls) for seen in observations))
+        raise UndecidedSearchError(max(len(seen.calls) for seen in observations))
 
     def checkpoint(self, search: LinearizationSearch) -> Linearization:
         """Bound the memory of a long run. If an attempt to compute every possible configuration is due and succeeds,

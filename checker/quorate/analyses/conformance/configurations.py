@@ -7,22 +7,38 @@ requires: just-in-time linearization (Lowe, Testing for linearizability, 2017).
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias
 
-from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance import limits
+from quorate.analyses.conformance.event import Event, EventKind
 from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine
-from quorate.execution.state_estimation import CandidateStateLimit
 
 MAX_TRACKED_ORDERS = 200
 """The most configurations that the monitor tracks for overlapping calls."""
 
-CallSet: TypeAlias = frozenset[tuple[int, PackedArgs]]
-"""A set of pending calls, as pairs of slot and the arguments that the model chose."""
-
-
+CallOutcome: TypeAlias = tuple[PackedArgs, Hashable] | None
+"""The arguments that the model chose for a pending call and the state directly after its step, both of which the call's
+end may report. The state is None if the end cannot report it. The outcome is None if it is known to match the end."""
+CallSet: TypeAlias = frozenset[tuple[int, CallOutcome]]
+"""A set of pending calls, as pairs of slot and outcome."""
 SilentStep: TypeAlias = tuple[int | None, Event, PackedArgs, Hashable]
 """A step of a pending call or hidden action: (slot, or None if hidden; event; arguments; successor)."""
+
+
+def call_outcome(call: Event, arguments: PackedArgs, after: Hashable) -> CallOutcome:
+    """Return the outcome of a pending call that takes the step with `arguments` to the state `after`."""
+    return arguments, (None if call.kind is EventKind.BEGIN_WITH_FINAL_STATE else after)
+
+
+def matches_outcome(engine: StepEngine, outcome: CallOutcome, end: Event) -> bool:
+    """Return True if the end of a call agrees with the step that the call is assumed to have taken."""
+    if end.is_cancellation:
+        return False
+    if outcome is None:
+        return True
+    arguments, after = outcome
+    return engine.matches_args(arguments, end) and (after is None or not end.state or engine.matches_state(after, end))
 
 
 class Configuration(NamedTuple):
@@ -60,19 +76,6 @@ def as_config_set(position: Position) -> ConfigSet:
     return position if isinstance(position, ConfigSet) else ConfigSet((Configuration(position),), {})
 
 
-class TooManyOrdersError(Exception):
-    """The pending calls can take effect in too many orders to track them all."""
-
-
-class OrderLimit(CandidateStateLimit):
-    """The limit on a closure over several pending calls, beyond which the monitor backtracks instead."""
-
-    def check(self, count: int) -> None:
-        if count > MAX_TRACKED_ORDERS:
-            raise TooManyOrdersError
-        super().check(count)
-
-
 class SilentClosure:
     """A breadth-first search of the configurations reachable by silent steps: hidden actions and pending calls.
 
@@ -80,8 +83,14 @@ class SilentClosure:
     starting configuration to its form in `start`, before any read-only calls were added to it.
     """
 
-    def __init__(self, engine: StepEngine, hidden: list[Event], start: ConfigSet, limit: CandidateStateLimit) -> None:
-        self.engine, self.start, self.limit = engine, start, limit
+    def __init__(
+        self, engine: StepEngine, hidden: list[Event], start: ConfigSet, max_size: int, interrupted: Callable[[], bool]
+    ) -> None:
+        """`expand` raises TooManyConfigsError beyond `max_size` configurations."""
+        self.engine = engine
+        self.start = start
+        self.max_size = max_size
+        self.interrupted = interrupted
         self.silent_events = [*((None, event) for event in hidden), *start.calls.items()]
         self.parents: dict[Configuration, ConfigEdge | None] = {}
         self.roots: dict[Configuration, Configuration] = {}
@@ -93,7 +102,10 @@ class SilentClosure:
 
     def __iter__(self) -> Iterator[Configuration]:
         # `expand` appends to the queue during iteration.
-        return iter(self._queue)
+        for config in self._queue:
+            if self.interrupted():
+                raise KeyboardInterrupt
+            yield config
 
     def _silent_steps(self, state: Hashable) -> tuple[CallSet, list[SilentStep]]:
         """Return the pending calls that can take effect without changing `state`, and the steps that change it."""
@@ -103,7 +115,11 @@ class SilentClosure:
                 for slot, event in self.silent_events
                 for arguments, after in self.engine.steps(state, event)
             ]
-            reads = [(slot, arguments) for slot, _, arguments, after in steps if after == state and slot is not None]
+            reads = [
+                (slot, call_outcome(event, arguments, after))
+                for slot, event, arguments, after in steps
+                if after == state and slot is not None
+            ]
             self._step_cache[state] = frozenset(reads), [step for step in steps if step[3] != state]
         return self._step_cache[state]
 
@@ -125,7 +141,8 @@ class SilentClosure:
         if config not in self.parents:
             self.parents[config] = edge
             self._queue.append(config)
-            self.limit.check(len(self._queue))
+            if edge is not None and len(self._queue) > self.max_size:
+                raise limits.TooManyConfigsError
         return config
 
     def expand(self, config: Configuration, skip_slot: int | None = None) -> None:
@@ -138,7 +155,8 @@ class SilentClosure:
             if slot is None:
                 self._enqueue(Configuration(after, linearized, reads), ConfigEdge(config, arguments, event))
             elif slot not in excluded:
-                successor = Configuration(after, linearized | {(slot, arguments)}, without_slot(reads, slot))
+                call = slot, call_outcome(event, arguments, after)
+                successor = Configuration(after, linearized | {call}, without_slot(reads, slot))
                 self._enqueue(successor, ConfigEdge(config, arguments, event, slot))
 
 
@@ -153,18 +171,21 @@ def configs_after(
 
     Each maps to the edge that the event took, or to the preceding configuration if the call took effect earlier.
     `read_only` means that the action never changes the state, so any silent step can be postponed until after it.
+    Raises TooManyConfigsError if the closure or the result is too large.
     """
+    if event.is_cancellation:
+        return _configs_without_call(closure, slot)
     engine, reached = closure.engine, dict[Configuration, ConfigEdge | Configuration]()
     for config in closure:
         state, reads = config.state, without_slot(config.reads, slot)
-        linearized = [arguments for call_slot, arguments in config.linearized if call_slot == slot]
+        linearized = [outcome for call_slot, outcome in config.linearized if call_slot == slot]
         if linearized:
-            if engine.matches_args(linearized[0], event):
+            if matches_outcome(engine, linearized[0], event):
                 reached.setdefault(Configuration(state, without_slot(config.linearized, slot), reads), config)
             continue
         # The reads that were removed above belong to the returning call.
         call_reads = config.reads - reads if len(reads) < len(config.reads) else ()
-        has_read = any(engine.matches_args(arguments, event) for _, arguments in call_reads)
+        has_read = any(matches_outcome(engine, outcome, event) for _, outcome in call_reads)
         if has_read or (event.action is None and engine.matches_state(state, event)):
             reached.setdefault(Configuration(state, config.linearized, reads), config)
         if event.action is not None:
@@ -173,9 +194,20 @@ def configs_after(
                 reached.setdefault(
                     Configuration(after, config.linearized, reads), ConfigEdge(config, arguments, event, slot)
                 )
+        if len(reached) > limits.MAX_POSSIBLE_STATES:
+            raise limits.TooManyConfigsError
         if not (read_only and has_read):
             closure.expand(config, slot)
     return reached
+
+
+def _configs_without_call(closure: SilentClosure, slot: int | None) -> dict[Configuration, ConfigEdge | Configuration]:
+    """Return the starting configurations in which the call in `slot` has not changed the state."""
+    return {
+        config._replace(reads=without_slot(config.reads, slot)): config
+        for config in closure.roots
+        if all(other != slot for other, _ in config.linearized)
+    }
 
 
 def drop_subsumed_configs(configs: Iterable[Configuration]) -> tuple[Configuration, ...]:

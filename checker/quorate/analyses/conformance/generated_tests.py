@@ -9,9 +9,10 @@ import pytest
 
 from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, adapter_arguments, implemented_actions
 from quorate.analyses.conformance.adapter_driver import AdapterDriver
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.format_steps import recent_steps
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.analyses.conformance.transition_tours import Tour, TourGenerator, format_step
 from quorate.data.errors import NothingCheckedError, UsageError
 from quorate.data.reasons.conformance import describe_rejection
@@ -84,7 +85,7 @@ def _run_allowed_step(driver: AdapterDriver, event: Event, monitor: RuntimeMonit
         history = "".join(f"\n{line}" for line in recent_steps(monitor))
         error.add_note(f"The code raised this in {event.action}{', after these steps:' if history else ''}{history}")
         raise
-    monitor.observe(Event(event.line, event.action, event.arguments, observed))
+    monitor.observe_with_polled_state(Event(event.line, event.action, event.arguments, observed))
 
 
 def _attempt_forbidden_step(driver: AdapterDriver, event: Event, monitor: RuntimeMonitor) -> None:

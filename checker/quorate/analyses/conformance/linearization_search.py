@@ -1,9 +1,9 @@
 """A memoized search for an order of overlapping calls that explains a sequence of observations.
 
 The algorithm is that of linearizability checkers (Wing and Gong, 1993; Lowe, Testing for linearizability, 2017). Unlike
-the monitor's step-by-step closure, it sees the whole sequence, which allows three reductions:
+the monitor's step-by-step closure, it sees the whole sequence, which allows these reductions:
 
-* A call that returns within the sequence takes only the steps that match its result.
+* A call that returns within the sequence takes only the steps that match its result, and a canceled one none.
 * Identical calls are interchangeable, so the one that returns first takes effect first.
 * A call that does not return need not take effect, so a configuration subsumes those that used more such calls.
 """
@@ -17,17 +17,26 @@ from enum import Enum, auto
 from itertools import count
 from typing import NamedTuple
 
-from quorate.analyses.conformance.configurations import CallSet, ConfigEdge, Configuration, without_slot
+from quorate.analyses.conformance.configurations import (
+    CallSet,
+    ConfigEdge,
+    Configuration,
+    call_outcome,
+    matches_outcome,
+    without_slot,
+)
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.matching_steps import Matches, StepEngine
 
 AS_RETURNED = None
-"""The arguments recorded for a pending call whose step is known to match the call's return."""
+"""The outcome recorded for a pending call whose step is known to match the call's return."""
 MAX_CACHED_STEPS = 100_000
+MAX_QUEUE_SIZE = 2_000_000
+"""The most nodes that may wait to be visited. It bounds the memory for actions with very many successors."""
 
 
 class Observation(NamedTuple):
-    """A completed step, or the return of the call in `slot`, with the `calls` that were pending before it."""
+    """A completed step, or the end of the call in `slot`, with the `calls` that were pending before it."""
 
     event: Event
     slot: int | None
@@ -48,22 +57,26 @@ class PathNode:
 class Level:
     """The configurations that the search has reached before one observation.
 
-    `returns` maps the slot of each pending call that returns later to its event, latest return first.
+    `returns` maps the slot of each pending call that returns or is canceled later to its event, latest return first.
     """
 
     def __init__(self, calls: Mapping[int, Event], returns: Mapping[int, Event], *, is_exact: bool) -> None:
         self.returns, self.is_exact, self.size = returns, is_exact, 0
         self.returning = frozenset([(slot, AS_RETURNED) for slot in returns])
-        self.calls = [*reversed(list(returns.items())), *(call for call in calls.items() if call[0] not in returns)]
+        ordered = [*reversed(list(returns.items())), *(call for call in calls.items() if call[0] not in returns)]
+        self.calls = [(slot, event) for slot, event in ordered if not event.is_cancellation]
         self.reads: dict[Hashable, CallSet] = {}
-        self._visited: dict[tuple[Hashable, CallSet], list[tuple[CallSet, CallSet]]] = {}
+        self._visited: dict[tuple[Hashable, CallSet], list[tuple[frozenset[int], CallSet]]] = {}
 
     def visit(self, config: Configuration) -> bool:
         """Record a configuration and return True, unless a recorded one subsumes it."""
         state, required, reads = config
-        optional: CallSet = frozenset()
+        optional = frozenset[int]()
         if not self.is_exact:
-            required, optional, reads = required & self.returning, required - self.returning, reads & self.returning
+            # The outcome of a call matters only if the call returns.
+            optional = frozenset([slot for slot, _ in required - self.returning])
+            required &= self.returning
+            reads &= self.returning
         group = self._visited.setdefault((state, required), [])
         for other_optional, other_reads in group:
             if other_optional <= optional and reads <= other_reads:
@@ -135,13 +148,13 @@ class LinearizationSearch:
                 for successor in self._silent_successors(node, level, observation.slot):
                     push(detours, index, successor)
                 continue
+            if self.interrupted():
+                raise KeyboardInterrupt
             self._add_reads(node, level)
             if not level.visit(node.config):
                 continue
             total += 1
-            if self.interrupted():
-                raise KeyboardInterrupt
-            if total > max_total or level.size > max_per_level:
+            if total > max_total or level.size > max_per_level or len(queue) > MAX_QUEUE_SIZE:
                 raise BudgetExceededError
             matches = self._matches(node, observation)
             if index == last:
@@ -172,11 +185,9 @@ class LinearizationSearch:
 
         def confirmed(calls: CallSet) -> CallSet:
             return frozenset(
-                (slot, AS_RETURNED if slot in level.returns else arguments)
-                for slot, arguments in calls
-                if slot not in level.returns
-                or arguments is AS_RETURNED
-                or self.engine.matches_args(arguments, level.returns[slot])
+                (slot, AS_RETURNED if slot in level.returns else outcome)
+                for slot, outcome in calls
+                if slot not in level.returns or matches_outcome(self.engine, outcome, level.returns[slot])
             )
 
         linearized = confirmed(config.linearized)
@@ -189,7 +200,7 @@ class LinearizationSearch:
         possible = level.reads.get(state)
         if possible is None:
             possible = level.reads[state] = frozenset(
-                (slot, AS_RETURNED if slot in level.returns else arguments)
+                (slot, AS_RETURNED if slot in level.returns else call_outcome(event, arguments, after))
                 for slot, event in level.calls
                 for arguments, after in self._steps(state, event)
                 if after == state
@@ -202,6 +213,9 @@ class LinearizationSearch:
         """Return the nodes that match an observation directly after `node`."""
         config, event, slot = node.config, observation.event, observation.slot
         state, linearized, reads = config
+        if event.is_cancellation:
+            # No configuration of the search has the call, because its cancellation was known from the start.
+            return [PathNode(config, node, None, observation)]
         if event.action is None:
             return [PathNode(config, node, None, observation)] if self.engine.matches_state(state, event) else []
         call = slot, AS_RETURNED
@@ -236,7 +250,7 @@ class LinearizationSearch:
                 tried.add(kind)
             for arguments, after in self._steps(state, event):
                 if after != state:
-                    call = slot, AS_RETURNED if returns else arguments
+                    call = slot, AS_RETURNED if returns else call_outcome(event, arguments, after)
                     successor = Configuration(after, linearized | {call}, without_slot(reads, slot))
                     yield PathNode(successor, node, ConfigEdge(config, arguments, event, slot))
 

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import functools
 import time
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
 
+from quorate.analyses.conformance.argument_narrowing import narrow_action
 from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.limits import TooManyStepsError
 from quorate.analyses.conformance.observation_masks import FieldMaskEncoder, KnownBits, NoMatchingValue
 from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import StateLayout
 from quorate.data.errors import InternalError
-from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.host.cache import default_cache_dir
 from quorate.language.model import Model
-from quorate.language.state import State, Transition
+from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import Type
 
 if TYPE_CHECKING:
@@ -30,6 +31,8 @@ WARMUP_SECONDS = 0.2
 """The CPU time that the Python engine may use before the model is compiled, which takes about as long."""
 TIMING_INTERVAL = 16
 """Only one step in this many is timed."""
+MAX_MATCHING_STEPS = 200_000
+"""The most steps from one state that the Python engine lists. It keeps every successor in memory."""
 MAX_CACHED_RESULTS = 100_000
 MAX_CACHED_EVENTS = 10_000
 
@@ -59,12 +62,15 @@ class StepEngine(Protocol):
 class PythonEngine:
     """The reference engine, which runs the model in Python with no startup cost. States are indexes into `states`."""
 
-    def __init__(self, model: Model) -> None:
-        self.model, self.seconds = model, 0.0
+    def __init__(self, model: Model, interrupted: Callable[[], bool] = lambda: False) -> None:
+        """`steps` raises KeyboardInterrupt once `interrupted` returns True, and may raise TooManyStepsError."""
+        self.model = model
+        self.interrupted = interrupted
+        self.seconds = 0.0
         self.states: list[State] = []
         self._indexes: dict[State, int] = {}
-        self._step_cache: dict[tuple[int, bytes | str], Matches] = {}
-        self._match_cache: dict[tuple[PackedArgs, bytes | str], bool] = {}
+        self._step_cache: dict[tuple[int, Hashable], Matches] = {}
+        self._match_cache: dict[tuple[PackedArgs, Hashable], bool] = {}
 
     def pack(self, state: State) -> int:
         if state not in self._indexes:
@@ -83,14 +89,19 @@ class PythonEngine:
             # Reading the clock can cost more than the step, so only a sample is timed.
             is_timed = len(self._step_cache) % TIMING_INTERVAL == 0
             started = time.process_time() if is_timed else 0.0
-            pattern = StepPattern(event.action, event.matches_args, lambda after: not event.mismatches(after))
-            steps = matching_steps(self.model, self.states[state], pattern)
-            self._step_cache[key] = [
-                (tuple(step.arguments.items()), self.pack(step.state)) for step in steps if step.state is not None
-            ]
+            self._step_cache[key] = self._find_steps(self.states[state], event)
             if is_timed:
                 self.seconds += TIMING_INTERVAL * (time.process_time() - started)
         return self._step_cache[key]
+
+    def _find_steps(self, state: State, event: Event) -> Matches:
+        matches = []
+        for step in _observed_steps(self.model, state, event, self.interrupted):
+            if step.state is not None and not event.mismatches(step.state):
+                matches.append((tuple(step.arguments.items()), self.pack(step.state)))
+                if len(matches) > MAX_MATCHING_STEPS:
+                    raise TooManyStepsError(step.action)
+        return matches
 
     def matches_state(self, state: int, event: Event) -> bool:
         return not event.mismatches(self.states[state])
@@ -121,7 +132,7 @@ class CompiledEngine:
         for index, action in enumerate(system.actions):
             reader = _make_mask_reader(self.kernel.arguments[index], self.kernel.argument_types[index])
             self._arguments.setdefault(action.name, []).append((index, reader))
-        self._event_cache: dict[bytes | str, EventMasks] = {}
+        self._event_cache: dict[Hashable, EventMasks] = {}
         self.unpack_args = functools.lru_cache(MAX_CACHED_RESULTS)(self._decode_arguments)
 
     def pack(self, state: State) -> bytes:
@@ -203,10 +214,25 @@ def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]
     return FieldMaskEncoder({name: (layout.offsets[name], kind) for name, kind in variables})
 
 
+def _observed_steps(model: Model, state: State, event: Event, interrupted: Callable[[], bool]) -> Iterator[Transition]:
+    """Yield the transitions from a state that have the event's action and arguments, including failing ones."""
+    actions = [action for action in model.actions if action.name == event.action and action.kind != "init"]
+    if not actions:
+        # The event names a message loss.
+        yield from (step for step in model.transitions(state, only=event.action) if event.matches_args(step.arguments))
+    for action in actions:
+        for arguments, before in model.choices(narrow_action(action, event.arguments), state):
+            if interrupted():
+                raise KeyboardInterrupt
+            if event.matches_args(arguments) and (step := model._run_action(action, arguments, before)) is not None:
+                yield step
+
+
 def replay_step(model: Model, engine: StepEngine, old: Any, action: str, packed: PackedArgs, new: Any) -> Transition:
     """Replay an engine's step between two packed states in Python. Raises InternalError if Python disagrees."""
     before, arguments, after = engine.unpack(old), engine.unpack_args(packed), engine.unpack(new)
-    pattern = StepPattern(action, lambda chosen: dict(chosen) == arguments, lambda state: state == after)
-    for step in matching_steps(model, before, pattern):
-        return step
+    event = Event(0, action, {name: value_to_data(value) for name, value in arguments.items()})
+    for step in _observed_steps(model, before, event, lambda: False):
+        if step.state == after and dict(step.arguments) == arguments:
+            return step
     raise InternalError(f"the compiled model takes the step {action}({arguments}), but the Python model does not")

@@ -1,150 +1,58 @@
 """The runtime monitor, which tracks every model state consistent with a program's events until none is left.
 
 On a history of calls and returns, this is a linearizability check. Runs of a program repeat the same transitions, so
-transitions are memoized and a typical event costs one dictionary lookup. When too many calls overlap to track every
-state, the monitor follows one linearization and backtracks.
+transitions are memoized and a typical event costs one dictionary lookup. When too many states are possible to track
+them all, the monitor follows one linearization and backtracks.
 """
 
 from __future__ import annotations
 
 import contextlib
 from collections import deque
-from collections.abc import Callable, Hashable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from functools import cached_property
 from itertools import count
 
-from quorate.analyses.conformance.backtracking import Linearization
+from quorate.analyses.conformance import configurations, limits
+from quorate.analyses.conformance.automaton import MAX_CACHE_ENTRIES, MonitorAutomaton
+from quorate.analyses.conformance.backtracking import Linearization, UndecidedSearchError
 from quorate.analyses.conformance.configurations import (
-    MAX_TRACKED_ORDERS,
     ConfigSet,
     Configuration,
-    OrderLimit,
     Position,
     SilentClosure,
-    TooManyOrdersError,
     as_config_set,
     configs_after,
     drop_subsumed_configs,
 )
-from quorate.analyses.conformance.event import ConformanceFailure, Event, EventInterpreter
+from quorate.analyses.conformance.diagnosis import diagnose_rejection
+from quorate.analyses.conformance.event import ConformanceFailure, Event, EventKind
 from quorate.analyses.conformance.id_binding import IdBindings, UnboundIdError
+from quorate.analyses.conformance.limits import MonitorLimitError, TooManyConfigsError, TooManyStepsError
 from quorate.analyses.conformance.linearization_search import LinearizationSearch, Observation, PathNode
-from quorate.analyses.conformance.matching_steps import (
-    WARMUP_SECONDS,
-    CompiledEngine,
-    Matches,
-    PythonEngine,
-    StepEngine,
-)
 from quorate.analyses.conformance.witness_run import WitnessBuilder
-from quorate.data.errors import LoadError, NothingCheckedError
 from quorate.data.reasons.conformance import describe_rejection
 from quorate.data.trace import Fault, Trace
 from quorate.execution.participants import Participants
-from quorate.execution.state_estimation import CandidateStateLimit
-from quorate.language.model import Model
 from quorate.language.parsing.values import resolve_node_name
 from quorate.language.state import State
 
-MAX_CACHE_ENTRIES = 20_000
-"""The limit on interned configuration sets, and separately on memoized transitions."""
 MIN_CALLS_TO_BACKTRACK = 2
-"""With fewer pending calls, a large closure is due to hidden actions or unknown state, and not to the calls."""
-NO_CALLS: Mapping[int, Event] = {}
+"""With fewer pending calls, a large closure is due to hidden actions or unknown state, and is worth tracking."""
 CACHE_MISS = ConfigSet((), {})
 """A sentinel for a transition that is not memoized yet, since None means forbidden."""
-
-
-class MonitorAutomaton:
-    """The lazily determinized automaton of a model, shared by the monitors of many runs. The `hidden` actions may
-    happen at any time. Raises ParameterError for an unknown one, and NothingCheckedError without an initial state."""
-
-    def __init__(self, model: Model, hidden: Sequence[str] = (), start: Sequence[State] = ()) -> None:
-        """Runs begin in any of the `start` states, which default to the model's initial states."""
-        self.model, self.interpreter = model, EventInterpreter(model, hidden)
-        self.hidden = [Event(0, name) for name in hidden]
-        self.initial = start or model.initial_states()
-        if not self.initial:
-            raise NothingCheckedError(f"{type(model).__name__} has no initial state")
-        self._python_engine = PythonEngine(model)
-        self.engine: StepEngine = self._python_engine
-        self._compile_attempted = False
-        self._interned: dict[Hashable, ConfigSet] = {}
-        self.transitions: dict[Hashable, Position | None] = {}
-        self.taken_actions: set[str | None] = set()
-        self.has_ids = False
-        """True once any run has referred to a node by a program id."""
-
-    def initial_position(self) -> Position:
-        """Return the automaton state in which a run begins, first compiling the model if `should_compile` is true."""
-        if self.should_compile:
-            self.compile()
-        return self.intern([Configuration(self.engine.pack(state)) for state in self.initial])
-
-    @property
-    def unused_actions(self) -> list[str]:
-        hidden = [event.action for event in self.hidden]
-        return [name for name in self.interpreter.actions if name not in self.taken_actions and name not in hidden]
-
-    @property
-    def should_compile(self) -> bool:
-        """True if the Python engine has used enough time to justify compiling, and that has not been attempted."""
-        return self._python_engine.seconds > WARMUP_SECONDS and not self._compile_attempted
-
-    def is_read_only(self, event: Event, slot: int | None) -> bool:
-        """Return True if the event only observes the state, or is the return of a call that never changes it."""
-        return event.action is None or (slot is not None and event.action in self._read_only_actions)
-
-    @cached_property
-    def _read_only_actions(self) -> frozenset[str]:
-        """The actions that static analysis shows never change the state; empty if the model does not compile."""
-        from quorate.compiler.compile import compile_model
-        from quorate.compiler.ir_walk import write_set
-
-        with contextlib.suppress(LoadError):
-            actions = compile_model(self.model, ()).actions
-            writers = {action.name for action in actions if action.receives is not None or write_set(action.body)}
-            return frozenset(action.name for action in actions if action.name not in writers)
-        return frozenset()
-
-    def compile(self) -> None:
-        """Switch to the compiled engine, unless the model does not compile."""
-        if not self._compile_attempted:
-            self._compile_attempted = True
-            with contextlib.suppress(LoadError):
-                self.engine = CompiledEngine(self.model)
-                self.clear_caches()
-
-    def clear_caches(self) -> None:
-        self._interned.clear()
-        self.transitions.clear()
-
-    def intern(self, configs: Sequence[Configuration], calls: Mapping[int, Event] = NO_CALLS) -> Position:
-        """Return the one shared automaton state for the given configurations and pending calls."""
-        if len(configs) == 1 and not calls:
-            return configs[0].state
-        key = frozenset(configs), tuple((slot, event.key) for slot, event in calls.items())
-        interned = self._interned.get(key)
-        if interned is None:
-            if len(self._interned) >= MAX_CACHE_ENTRIES:
-                self.clear_caches()
-            interned = self._interned[key] = ConfigSet(tuple(configs), calls)
-        return interned
 
 
 class RuntimeMonitor:
     """The monitor for one run of a program. It sets `failure` at the first step that the model forbids.
 
-    Its methods raise ParameterError for an action or variable that the model lacks, UsageError if too many states are
-    possible, OverlapLimitError if too many calls overlap, and KeyboardInterrupt once `interrupted` returns True.
+    Its methods raise ParameterError for an action or variable that the model lacks, and MonitorLimitError if too many
+    executions match the events.
     """
 
-    def __init__(
-        self, dfa: MonitorAutomaton, interrupted: Callable[[], bool] = lambda: False, *, max_history: int | None = None
-    ) -> None:
+    def __init__(self, dfa: MonitorAutomaton, *, max_history: int | None = None) -> None:
         """`max_history` is the number of recent events retained for `trace`; None retains all of them."""
         self.dfa = dfa
-        self.limit = CandidateStateLimit("report more of the state, or hide fewer actions", interrupted)
         self.position = dfa.initial_position()
         self.engine = dfa.engine
         self._history: deque[tuple[Position, Event, int | None]] = deque(maxlen=max_history)
@@ -171,8 +79,9 @@ class RuntimeMonitor:
 
     def possible_states(self, slot: int | None = None) -> list[State]:
         """Return the states that the model may be in, preferring those that the call in `slot` has not changed."""
-        configs = [c for c in self._full_closure().parents if all(other != slot for other, _ in c.linearized)]
-        states = dict.fromkeys(config.state for config in configs or self._full_closure().parents)
+        closure = self._full_closure().parents
+        configs = [config for config in closure if all(other != slot for other, _ in config.linearized)]
+        states = dict.fromkeys(config.state for config in configs or closure)
         return [self.engine.unpack(state) for state in states]
 
     def begin_call(self, event: Event) -> None:
@@ -191,15 +100,32 @@ class RuntimeMonitor:
 
     def allows(self, event: Event) -> bool:
         """Return True if the model has a step that matches the event, without advancing the monitor."""
-        if isinstance(self.position, Linearization):
-            return self.position.extend(self._search, Observation(event, None, self.position.calls, False)) is not None
-        return bool(configs_after(self._closure(self.position), event, None, read_only=False))
+        event = self._interpret(event)
+        try:
+            return self._next_position(self.position, event, None) is not None
+        except TooManyConfigsError:
+            return self._backtrack(self.position, event, None) is not None
 
     def observe(self, event: Event, call_id: int | None = None) -> None:
-        """Advance over a completed step, or over the return of the pending call `call_id`."""
+        """Advance over a completed step, or over the return or cancellation of the pending call `call_id`."""
         self.advance(event, None if call_id is None else self._slots[call_id])
         if call_id is not None and self.failure is None:
             del self._slots[call_id]
+
+    def observe_with_polled_state(self, event: Event) -> None:
+        """Advance over a step whose `state` was read from the program afterward, so hidden steps may precede it."""
+        if not (self.dfa.hidden and event.state):
+            self.observe(event)
+            return
+        before = self.position
+        if not self.advance(event.with_values(event.arguments, {}), None):
+            return
+        # The two parts count as one event, and a mismatch is reported for the action.
+        self.event_count -= 1
+        if not self.advance(Event(event.line, None, {}, event.state), None, diagnose=False):
+            self.position = before
+            self._history.pop()
+            self._reject(self.possible_states(), self._interpret(event))
 
     def advance(self, event: Event, slot: int | None, *, diagnose: bool = True) -> bool:
         """Advance over a completed step, or over the return of the call in `slot`. If it is forbidden, return False
@@ -207,45 +133,51 @@ class RuntimeMonitor:
         if self.dfa.has_ids:
             event = self._interpret(event)
         position = self.position
-        history: list[tuple[Position, Event, int | None]] = []
-        for part in self._split_event(event) if event.state else (event,):
-            try:
-                after = self._next_position(position, part, slot)
-            except UnboundIdError:
-                self._enable_id_binding()
-                return self.advance(event, slot, diagnose=diagnose)
-            except TooManyOrdersError:
-                after = self._backtrack(position, part, slot)
-                if after is None and diagnose:
-                    self._history += history
-                    self._reject_after_backtracking(position, part if history else event)
-                    return False
-            if after is None:
-                if diagnose:
-                    self.failure = self.dfa.interpreter.diagnose(self.possible_states(slot), event, self.event_count)
+        try:
+            after = self._next_position(position, event, slot)
+        except UnboundIdError:
+            self._enable_id_binding()
+            return self.advance(event, slot, diagnose=diagnose)
+        except TooManyConfigsError:
+            after = self._backtrack(position, event, slot)
+            if after is None and diagnose:
+                self._reject_after_backtracking(position, event)
                 return False
-            history.append((position, part, slot))
-            position, slot = after, None
-        self._history += history
-        self.position = position
-        self.event_count += 1
-        self.dfa.taken_actions.add(event.action)
+        if after is None:
+            if diagnose:
+                self._reject(self.possible_states(slot), event)
+            return False
+        self._history.append((position, event, slot))
+        self.position = after
+        if not event.is_cancellation:
+            self.event_count += 1
+            self.dfa.taken_actions.add(event.action)
         return True
 
     @cached_property
     def _search(self) -> LinearizationSearch:
-        return LinearizationSearch(self.engine, self.dfa.hidden, self.limit.interrupted)
+        return LinearizationSearch(self.engine, self.dfa.hidden, self.dfa.interrupted)
 
     def _backtrack(self, position: Position, event: Event, slot: int | None) -> Position | None:
         """Return the position after an event by searching for one linearization, or None if there is none."""
         dfa, path, self.has_backtracked = self.dfa, Linearization.of(position), True
         event = dfa.interpreter.interpret(event)
-        after = path.extend(self._search, Observation(event, slot, path.calls, dfa.is_read_only(event, slot)))
+        try:
+            after = path.extend(self._search, Observation(event, slot, path.calls, dfa.is_read_only(event, slot)))
+        except TooManyStepsError as error:
+            dfa.ambiguity.partial[error.action] += 1
+            cause = f"too many steps of {error.action} are possible"
+            raise MonitorLimitError(event, cause, hint=dfa.ambiguity.hint) from None
+        except UndecidedSearchError as error:
+            cause = "too many executions to search"
+            if error.open_calls > 1:
+                cause += f", with up to {error.open_calls:,} operations open at once"
+            raise MonitorLimitError(event, cause, hint=dfa.ambiguity.hint or "report more of the state") from None
         if after is None or self._history.maxlen != 0:
             # `trace` needs the whole path.
             return after
         after = after.checkpoint(self._search)
-        if after.length == 0 and len(after.roots) <= MAX_TRACKED_ORDERS:
+        if after.length == 0 and len(after.roots) <= configurations.MAX_TRACKED_ORDERS:
             return dfa.intern([root.config for root in after.roots], after.calls)
         return after
 
@@ -253,15 +185,15 @@ class RuntimeMonitor:
         # No path reaches the event if its result contradicts an earlier observation.
         end = Linearization.of(position).end
         self._dead_ends = self._search.dead_ends or {end.config.state: end}
-        states = [self.engine.unpack(state) for state in self._dead_ends]
-        self.failure = self.dfa.interpreter.diagnose(states, event, self.event_count)
+        self._reject([self.engine.unpack(state) for state in self._dead_ends], event)
+
+    def _reject(self, possible: Sequence[State], event: Event) -> None:
+        self.failure = diagnose_rejection(self.dfa.interpreter, possible, event, self.event_count, self.dfa.interrupted)
 
     def _interpret(self, event: Event) -> Event:
         """Convert an event to the model's values, replacing any program ids with node names."""
         if self.dfa.has_ids:
-            return Event(
-                event.line, event.action, *self.dfa.interpreter.convert_values(event, self.ids.bind), event.text
-            )
+            return event.with_values(*self.dfa.interpreter.convert_values(event, self.ids.bind))
         try:
             return self.dfa.interpreter.interpret(event)
         except UnboundIdError:
@@ -274,16 +206,9 @@ class RuntimeMonitor:
         for event in (*(event for _, event, _ in self._history), *as_config_set(self.position).calls.values()):
             self._interpret(event)
 
-    def _split_event(self, event: Event) -> tuple[Event, ...]:
-        """Split an event into an action and a state observation if hidden actions or calls may run in between."""
-        if event.action is None or not (self.dfa.hidden or as_config_set(self.position).calls):
-            return (event,)
-        line, text = event.line, event.text
-        return Event(line, event.action, event.arguments, {}, text), Event(line, None, {}, event.state, text)
-
     def _next_position(self, position: Position, event: Event, slot: int | None) -> Position | None:
-        """Return the memoized position after an event, or None if the event is forbidden. Raises TooManyOrdersError if
-        the monitor must backtrack instead."""
+        """Return the memoized position after an event, or None if the event is forbidden. Raises TooManyConfigsError
+        if the monitor must backtrack instead."""
         key, cache = (position, event.key, slot), self.dfa.transitions
         after = cache.get(key, CACHE_MISS)
         if after is CACHE_MISS:
@@ -293,41 +218,71 @@ class RuntimeMonitor:
         return after
 
     def _compute_next_position(self, position: Position, event: Event, slot: int | None) -> Position | None:
-        dfa, engine = self.dfa, self.engine
-        if event.action in dfa.interpreter.arguments and not dfa.hidden:
+        dfa = self.dfa
+        current = as_config_set(position)
+        if slot is not None and event.state:
+            current = self._with_recorded_state(current, event, slot)
+        if len(current.calls) > 1:
+            dfa.ambiguity.overlapping.update(str(call.action) for call in current.calls.values())
+        if isinstance(current, Linearization) or len(current.configs) > limits.MAX_POSSIBLE_STATES:
+            raise TooManyConfigsError
+        if event.action in dfa.interpreter.argument_types and not dfa.hidden and not current.calls:
             # Fast path: without hidden actions or pending calls, no silent step can precede the event.
-            steps = (
-                self._steps_from(position, event) if isinstance(position, ConfigSet) else engine.steps(position, event)
-            )
-            if len(steps) == 1:
-                return steps[0][1]
-            if steps:
-                return dfa.intern([Configuration(state) for state in {after: None for _, after in steps}])
+            successors = self._successors(current, event)
+            if successors:
+                return dfa.intern(list(map(Configuration, successors)))
         # Convert values only on the slow path, because most programs already report them in the model's form.
         event = dfa.interpreter.interpret(event)
-        current = as_config_set(position)
-        if isinstance(current, Linearization):
-            raise TooManyOrdersError
-        limit = self.limit
-        if len(current.calls) >= MIN_CALLS_TO_BACKTRACK:
-            limit = OrderLimit(limit.hint, limit.interrupted)
-        closure = SilentClosure(engine, dfa.hidden, current, limit)
-        configs = drop_subsumed_configs(configs_after(closure, event, slot, dfa.is_read_only(event, slot)))
+        self._note_omitted_arguments(event)
+        has_many_calls = len(current.calls) >= MIN_CALLS_TO_BACKTRACK
+        closure = self._closure(current, configurations.MAX_TRACKED_ORDERS if has_many_calls else None)
+        try:
+            configs = drop_subsumed_configs(configs_after(closure, event, slot, dfa.is_read_only(event, slot)))
+        finally:
+            hidden_edges = (edge for edge in closure.parents.values() if edge is not None and edge.slot is None)
+            dfa.ambiguity.hidden.update(str(edge.event.action) for edge in hidden_edges)
         calls = {other: call for other, call in current.calls.items() if other != slot}
         return dfa.intern(configs, calls) if configs else None
 
-    def _steps_from(self, current: ConfigSet, event: Event) -> Matches:
-        """Return the matching steps from every configuration, or none if a call is pending or some are unknown."""
-        configs = () if current.calls or isinstance(current, Linearization) else current.configs
-        return [step for config in configs for step in self.engine.steps(config.state, event)]
+    def _successors(self, current: ConfigSet, event: Event) -> Collection[Hashable]:
+        """Return the states that the event's steps reach from the configurations. Raises TooManyConfigsError."""
+        self._note_omitted_arguments(event)
+        successors: dict[Hashable, None] = {}
+        for config in current.configs:
+            if self.dfa.interrupted():
+                raise KeyboardInterrupt
+            for _, after in self.engine.steps(config.state, event):
+                successors[after] = None
+            if len(successors) > limits.MAX_POSSIBLE_STATES:
+                raise TooManyConfigsError
+        return successors
 
-    def _closure(self, position: Position) -> SilentClosure:
-        return SilentClosure(self.engine, self.dfa.hidden, as_config_set(position), self.limit)
+    def _note_omitted_arguments(self, event: Event) -> None:
+        if event.action is not None and len(event.arguments) < len(self.dfa.interpreter.argument_types[event.action]):
+            self.dfa.ambiguity.partial[event.action] += 1
+
+    def _with_recorded_state(self, current: ConfigSet, end: Event, slot: int) -> ConfigSet:
+        """Return a position in which the call in `slot` records the state that its `end` reports. Raises
+        MonitorLimitError if the call may have taken effect already, in a state that was not recorded."""
+        call = current.calls[slot]
+        if call.state or call.kind is not EventKind.BEGIN_WITH_FINAL_STATE:
+            return current
+        taken = (other for config in current.configs for other, _ in config.linearized | config.reads)
+        if isinstance(current, Linearization) or slot in taken:
+            cause = f"the state after {end.action} was not recorded, because no earlier step reported one at its end"
+            raise MonitorLimitError(end, cause, hint="report the state at the end of more steps, or of none")
+        return ConfigSet(current.configs, {**current.calls, slot: Event(call.line, call.action, call.arguments)})
+
+    def _closure(self, position: Position, max_size: int | None = None) -> SilentClosure:
+        max_size = limits.MAX_POSSIBLE_STATES if max_size is None else min(max_size, limits.MAX_POSSIBLE_STATES)
+        return SilentClosure(self.engine, self.dfa.hidden, as_config_set(position), max_size, self.dfa.interrupted)
 
     def _full_closure(self) -> SilentClosure:
+        """Return the closure of the current position, or its nearest configurations if it is too large."""
         closure = self._closure(self.position)
-        for config in closure:
-            closure.expand(config)
+        with contextlib.suppress(TooManyConfigsError):
+            for config in closure:
+                closure.expand(config)
         return closure
 
     # -- trace reconstruction

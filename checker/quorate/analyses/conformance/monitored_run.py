@@ -10,10 +10,13 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any, NoReturn
 
 from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, action_name, require_adapter_class
-from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.automaton import MonitorAutomaton
+from quorate.analyses.conformance.event import Event, EventKind
 from quorate.analyses.conformance.format_steps import format_failing_run
+from quorate.analyses.conformance.logs.call_pairing import complete_call
 from quorate.analyses.conformance.logs.line import LogEvent, make_event, parse_log_record
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.analyses.conformance.normalize_values import normalize_value
 from quorate.analyses.conformance.reported_steps import CONTEXT_LISTENER, GLOBAL_LISTENERS, NO_OBSERVED_STATE
 from quorate.analyses.conformance.tracebacks import caller_traceback
 from quorate.data.errors import NothingCheckedError, UsageError
@@ -89,10 +92,11 @@ class MonitoredRun(logging.Handler):
             self._monitor.begin_call(event)
             return
         opening = self._pending.pop(event.ends, None)
-        if opening is None:
+        if opening is not None:
+            self._check_event(complete_call(opening, event, self._monitor.dfa.interpreter), opening.line)
+        elif event.completes_step and (event.action is not None or event.state):
+            # A step may have begun before the monitor was attached. An empty event must not count as a checked step.
             self._check_event(event)
-        else:
-            self._check_event(opening.merge_with_end(event), opening.line)
 
     def observe(self, report: Mapping[str, Any]) -> None:
         if self._error is None:
@@ -100,11 +104,12 @@ class MonitoredRun(logging.Handler):
                 action, state = action_name(report["action"]), report.get("state", NO_OBSERVED_STATE)
                 if not isinstance(state, Mapping):
                     self._reject_positional_argument(action, state)
-                self._check_event(Event(self._reports + 1, action, report["arguments"], state), report.get("returns"))
+                event = Event(self._reports + 1, action, _snapshot(report["arguments"]), _snapshot(state))
+                self._check_event(event, report.get("returns"))
 
     def _reject_positional_argument(self, action: str, value: Any) -> NoReturn:
         """Raise UsageError for an action argument that was passed to `step` in the position of the state."""
-        names = self._monitor.dfa.interpreter.arguments.get(action) or ["name"]
+        names = list(self._monitor.dfa.interpreter.argument_types.get(action, ())) or ["name"]
         raise UsageError(
             f"step({action!r}, {value!r}) must pass its argument by keyword", hint=f"write {names[0]}={value!r}"
         )
@@ -116,12 +121,14 @@ class MonitoredRun(logging.Handler):
             call_id = self._reports
             if self._error is None:
                 with self._defer_errors():
-                    self._monitor.begin_call(Event(call_id, action_name(action), arguments))
+                    # A `during` block reports no state.
+                    kind = EventKind.BEGIN_WITH_FINAL_STATE
+                    self._monitor.begin_call(Event(call_id, action_name(action), arguments, kind=kind))
             return call_id
 
     def _check_event(self, event: Event, call_id: int | None = None) -> None:
         self._reports += 1
-        if self.on_action is not None and event.action is not None:
+        if self.on_action is not None and event.action is not None and not event.is_cancellation:
             self.on_action(event)
         self._monitor.observe(event, call_id)
         if self._monitor.failure is not None:
@@ -135,6 +142,12 @@ class MonitoredRun(logging.Handler):
             # Point the traceback at the line that reported the step instead of at the monitor.
             error = error.with_traceback(caller_traceback(sys._getframe()))
             self._error = self._error or error
+
+
+def _snapshot(values: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Copy any containers among reported values. The program may change them before a failure report reads them."""
+    has_containers = any(isinstance(value, dict | list | set) for value in values.values())
+    return normalize_value(values) if has_containers else values
 
 
 @contextmanager

@@ -53,6 +53,7 @@ class KnownBits(NamedTuple):
 
 
 BitsReader: TypeAlias = Callable[[Any], KnownBits]
+ANY_VALUE = KnownBits(0, 0)
 NO_KNOWN_BITS = KnownBits(0, 0, is_exact=False)
 SCALAR_TYPES = frozenset({str, int, bool, type(None)})
 MAPPING_TYPES = dict, Mapping
@@ -88,7 +89,7 @@ class FieldMaskEncoder:
             if name not in self._fields:
                 raise NoMatchingValue
             shift, read = self._fields[name]
-            bits = read(normalize_observation(item))
+            bits = ANY_VALUE if item is ... else read(normalize_observation(item))
             mask |= bits.mask << shift
             value |= bits.value << shift
             is_exact, is_complete = is_exact and bits.is_exact, is_complete and bits.is_complete
@@ -117,7 +118,7 @@ class ScalarBitsCache(dict[Any, int]):
 
 def known_bits(kind: Type, observed: Any) -> KnownBits:
     """Return the bits that an observation determines in a value of type `kind`. Raises NoMatchingValue."""
-    return bits_reader_for(kind)(normalize_observation(observed))
+    return ANY_VALUE if observed is ... else bits_reader_for(kind)(normalize_observation(observed))
 
 
 @functools.cache

@@ -40,8 +40,8 @@ def current_listener() -> StepListener | None:
 def step(action: str, state: Mapping[str, Any] = NO_OBSERVED_STATE, /, **arguments: Any) -> None:
     """Report that the code has just taken the step `action` of its model: `step("charge", w="w1")`.
 
-    Pass the action's arguments by keyword. `state` is the observable state after the step, such as `{"charges": 1}`.
-    Omitted arguments and variables may have any value.
+    Pass the action's arguments by keyword. `state` is the observable state directly after the step, before any hidden
+    step, such as `{"charges": 1}`. Omitted arguments and variables may have any value.
     """
     listener = current_listener()
     if listener is not None:

@@ -13,10 +13,11 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
 from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, adapter_arguments, implemented_actions
 from quorate.analyses.conformance.adapter_driver import AdapterDriver
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.configurations import Position
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.legacy_adapters import legacy_adapter
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.errors import NothingCheckedError, UsageError
 from quorate.data.reasons.conformance import describe_rejection
 from quorate.language.model import Model, as_model_instance
@@ -120,7 +121,7 @@ class LockstepRun:
             observed = self.driver.state()
         except Exception as error:  # noqa: BLE001 - any exception fails the test
             return error
-        self.monitor.observe(Event(self.monitor.event_count, call.action, call.arguments, observed))
+        self.monitor.observe_with_polled_state(Event(self.monitor.event_count, call.action, call.arguments, observed))
         return None if self.monitor.failure is None else describe_rejection(self.monitor.failure.reason)
 
 

@@ -66,7 +66,9 @@ class WitnessBuilder:
 
     def _defer_if_read(self, event: Event, slot: int | None, before: Configuration) -> None:
         """Remember a returning call that changed nothing, and took effect in some earlier state."""
-        if slot is not None and all(number != slot for number, _ in before.linearized):
+        if slot is None or event.is_cancellation:
+            return
+        if all(number != slot for number, _ in before.linearized):
             self.unplaced_reads.append(event)
 
     def _walk_history(self, before: Configuration, past: EventHistory) -> Execution:

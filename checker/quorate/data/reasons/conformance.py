@@ -45,8 +45,19 @@ class OrderConflict(Fieldless):
     """A call whose step is enabled, but only in an order that contradicts other observations."""
 
 
+class CanceledStepObserved(Fieldless):
+    """A call that is reported not to have happened, although other observations depend on its effect."""
+
+
 RejectionReason: TypeAlias = (
-    StateDiffers | StepBlocked | StepFails | NoSuchMessage | ArgumentOutOfType | ArgumentsUnavailable | OrderConflict
+    StateDiffers
+    | StepBlocked
+    | StepFails
+    | NoSuchMessage
+    | ArgumentOutOfType
+    | ArgumentsUnavailable
+    | OrderConflict
+    | CanceledStepObserved
 )
 
 
@@ -66,5 +77,7 @@ def describe_rejection(reason: RejectionReason) -> str:
             return "the model does not allow these arguments in this state"
         case OrderConflict():
             return "its result contradicts the steps that overlap it"
+        case CanceledStepObserved():
+            return "it is canceled, but the steps that overlap it are possible only if it took effect"
         case _:
             assert_never(reason)

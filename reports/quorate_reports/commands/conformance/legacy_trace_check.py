@@ -26,6 +26,7 @@ from quorate_reports.commands.conformance.command import CheckLogCommand, CheckL
 from quorate_reports.text.console import TextPage
 
 if TYPE_CHECKING:
+    from quorate.analyses.conformance.logs.log_check import UndecidedLog
     from quorate.analyses.conformance.logs.trace_validation import LogVerdict
 
 
@@ -78,7 +79,7 @@ class TraceCheckCommand(CheckLogCommand):
     def on_event_accepted(self, state_count: int) -> None:
         self.state_counts.append(state_count)
 
-    def to_data(self, model: str, verdict: LogVerdict) -> dict[str, Any]:
+    def to_data(self, model: str, verdict: LogVerdict | UndecidedLog) -> dict[str, Any]:
         data = {**super().to_data(model, verdict), "model": self.options.adapter}
         return {**data, "possible": self.state_counts} if data["conforms"] else data
 

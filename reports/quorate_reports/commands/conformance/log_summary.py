@@ -45,8 +45,8 @@ def write_log_summary(page: TextPage, check: LogCheck, *, conforms: bool) -> Non
             moved = pluralize(check.merged.reordered, "event")
             page.line((f"the log conforms only with {moved} out of timestamp order, within that skew", WARN))
     for reader in check.readers:
-        prefix = "" if check.merged is None else printable(f"{reader.name}: ")
-        if prefix and not reader.event_count:
+        prefix = "" if len(check.readers) == 1 else printable(f"{reader.name}: ")
+        if check.merged is not None and not reader.event_count:
             page.line((f"{prefix}no events", WARN))
         if reader.clock.first_inversion is not None:
             place = f"{reader.unit} {reader.clock.first_inversion}"

@@ -44,8 +44,9 @@ from quorate import (
     step,
 )
 from quorate.analyses.conformance.adapter import NotAsTheModel
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
 from quorate.analyses.conformance.simulation.clock import VirtualClock
 from quorate.analyses.conformance.simulation.failure_report import describe_trigger

@@ -10,10 +10,11 @@ from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
 from quorate import Adapter, Bool, Int, Model, Node, Set, action, require, stateful
+from quorate.analyses.conformance import backtracking, limits
 from quorate.analyses.conformance.adapter import NotAsTheModel
 from quorate.analyses.conformance.event import ConformanceFailure, Event
 from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
-from quorate.data.errors import NothingCheckedError, ParameterError, UsageError
+from quorate.data.errors import Exit, NothingCheckedError, ParameterError, UsageError
 from quorate.data.trace_values import to_python
 from quorate.execution.partial_state_match import partially_matches
 from quorate.language.state import value_to_data
@@ -244,11 +245,17 @@ def test_validation_can_be_interrupted():
         validate_log(RaftElection(), ELECTED, interrupted=lambda: True)
 
 
-def test_too_many_candidate_states_are_rejected(monkeypatch):
-    monkeypatch.setattr("quorate.execution.state_estimation.MAX_POSSIBLE_STATES", 100)
+@pytest.mark.slow
+def test_too_many_candidate_states_lead_to_a_search_and_then_to_an_inconclusive_verdict(monkeypatch):
+    monkeypatch.setattr(limits, "MAX_POSSIBLE_STATES", 100)
+    monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
+    monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
     everything = [action.name for action in RaftElection().actions]
-    with pytest.raises(UsageError):
-        validate_log(RaftElection(), [Event(1, "time_out")], hidden=everything)
+    assert validate_log(RaftElection(), [Event(1, "time_out")], hidden=everything).has_backtracked
+    two_leaders = Event(1, None, {}, {"role": {"s1": "LEADER", "s2": "LEADER"}, "term": {"s1": 1, "s2": 1}})
+    with pytest.raises(UsageError, match="step 1") as raised:
+        validate_log(RaftElection(), [two_leaders], hidden=everything)
+    assert raised.value.exit_code == Exit.INCONCLUSIVE
 
 
 # -- stateful testing

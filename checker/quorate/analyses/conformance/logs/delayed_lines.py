@@ -25,9 +25,7 @@ def insert_begin_events(events: Iterable[LogEvent]) -> Iterator[LogEvent]:
             previous = last_by_thread.get(event.thread, -1)
             last_by_thread[event.thread] = index
             if previous < index - 1 and event.action is not None and event.begins is event.ends and window:
-                event.ends = event.thread, event.line
-                opening = LogEvent(event.line, event.action, event.arguments, {}, event.text, event.node_id)
-                opening.begins = event.ends
+                opening = event.split_off_begin((event.thread, event.line))
                 if previous < window_start:
                     window[0].insert(0, opening)
                 else:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Hashable, Iterable
 from typing import NamedTuple
 
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.inferred_steps import LogExplanation, UnreportedStep
 from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine, replay_step
-from quorate.analyses.conformance.monitor import MonitorAutomaton
 
 MAX_STEPS_PER_GAP = 3
 """The most steps that may be inferred between two consecutive lines."""
@@ -32,12 +32,12 @@ class InferredPath(NamedTuple):
 class LogExplainer:
     """A search for the cheapest unreported steps that explain a log, advancing one event at a time."""
 
-    def __init__(self, dfa: MonitorAutomaton, interrupted: Callable[[], bool] = lambda: False) -> None:
-        self.dfa, self.interrupted = dfa, interrupted
+    def __init__(self, dfa: MonitorAutomaton) -> None:
+        self.dfa = dfa
         self.engine: StepEngine = dfa.engine
         hidden = {event.action for event in dfa.hidden}
         self.actions = [
-            (Event(0, name), HIDDEN_COST if name in hidden else MISSING_COST) for name in dfa.interpreter.arguments
+            (Event(0, name), HIDDEN_COST if name in hidden else MISSING_COST) for name in dfa.interpreter.argument_types
         ]
         self._step_cache: dict[Hashable, list[tuple[int, str, PackedArgs, Hashable]]] = {}
 
@@ -45,8 +45,6 @@ class LogExplainer:
         """Return the cheapest explanation of `events`, starting from any of the packed states in `start`."""
         beam, line, count = {state: InferredPath(0, None) for state in start}, 0, 0
         for event in events:
-            if self.interrupted():
-                raise KeyboardInterrupt
             after = self._apply_event(self._infer_steps(beam, (line, event.line)), event)
             if not after:
                 return self._build_explanation(beam, count, event)
@@ -77,6 +75,8 @@ class LogExplainer:
         for _ in range(MAX_STEPS_PER_GAP):
             next_level: dict[Hashable, InferredPath] = {}
             for state, path in level.items():
+                if self.dfa.interrupted():
+                    raise KeyboardInterrupt
                 for cost, action, arguments, after in self._weighted_steps(state):
                     total = path.cost + cost
                     previous = best.get(after)

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
+from quorate.analyses.conformance.event import step_argument_types
 from quorate.analyses.conformance.id_binding import IdBindings
 from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
 from quorate.data.lenient_parsing import match_name
@@ -22,8 +23,7 @@ class LogIdMapper:
 
     def __init__(self, model: Model, per: str | None = None) -> None:
         """Raise ParameterError if `per` is not a node type of the model."""
-        actions = {action.name: action.arg_types for action in model.actions if action.kind != "init"}
-        self._arguments = {name: _fields_with_nodes(kinds) for name, kinds in actions.items()}
+        self._arguments = {name: _fields_with_nodes(kinds) for name, kinds in step_argument_types(model).items()}
         self._variables = _fields_with_nodes(model.variables)
         all_types = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
         self.per = None if per is None else _find_node_type(per, _node_types_in(all_types), model)

@@ -8,13 +8,13 @@ import re
 from collections.abc import Hashable, Mapping
 from typing import Any
 
-from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.event import Event, EventKind
 from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
 from quorate.data.errors import UsageError
 from quorate.data.lenient_parsing import normalize_name
 
 STEP_KEYS = ("action", "arguments", "state")
-CONCURRENCY_KEYS = ("begins", "ends", "thread")
+CONCURRENCY_KEYS = ("begins", "ends", "cancels", "thread")
 """The additional keys that describe overlapping steps."""
 STEP_KEY_SET, ALLOWED_KEYS = {*STEP_KEYS, "time"}, {*STEP_KEYS, *CONCURRENCY_KEYS, "time"}
 STANDARD_RECORD_FIELDS = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
@@ -25,17 +25,20 @@ JSON_OBJECT_START = re.compile(r'\s*\{\s*["}]')
 class LogEvent(Event):
     """An event read from a log.
 
-    A step takes effect between the line that `begins` it and the line that `ends` it, which carry the same id. A step
-    with a `thread` takes effect after that thread's previous line. `node_id` identifies the node, such as an order,
-    that the event belongs to in a per-node check. `time` is in seconds.
+    A step takes effect between the line that `begins` it and the line that `ends` it, which carry the same id. A line
+    that cancels a step also has the id in `ends`. A step with a `thread` takes effect after that thread's previous
+    line. `node_id` identifies the node, such as an order, that the event belongs to in a per-node check. `time` is in
+    seconds.
     """
 
-    __slots__ = ("begins", "ends", "node_id", "thread", "time")
+    __slots__ = ("begins", "ends", "mapper", "node_id", "thread", "time")
 
     begins: Hashable
     ends: Hashable
     thread: Hashable
     time: float | None
+    mapper: LogIdMapper | None
+    """The mapper that must still be applied to the arguments. Their types are unknown until the action is."""
 
     def __init__(
         self,
@@ -45,20 +48,31 @@ class LogEvent(Event):
         state: Mapping[str, Any],
         text: str = "",
         node_id: str | None = None,
+        kind: EventKind = EventKind.ORDINARY,
     ) -> None:
-        super().__init__(line, action, arguments, state, text)
+        super().__init__(line, action, arguments, state, text, kind)
         self.node_id, self.time = node_id, None
-        self.begins = self.ends = self.thread = None
+        self.begins = self.ends = self.thread = self.mapper = None
 
-    def merge_with_end(self, end: LogEvent) -> LogEvent:
-        """Combine this begin event with its end event into one event for the whole step. Raises UsageError if they
-        belong to different slices, since the step would stay open in one of them."""
-        if end.node_id not in (None, self.node_id):
-            start = "without an id" if self.node_id is None else f"for {self.node_id}"
-            message = f"line {end.line} ends a step for {end.node_id} that line {self.line} began {start}"
-            raise UsageError(message, hint="with per, name the id on the line that begins the step")
-        arguments = {**self.arguments, **end.arguments}
-        return LogEvent(end.line, self.action, arguments, end.state, end.text, self.node_id)
+    def split_off_begin(self, call_id: Hashable) -> LogEvent:
+        """Make this whole step the end of the call `call_id`, and return an event that begins the call."""
+        opening = self.as_final_begin()
+        opening.begins = self.ends = call_id
+        opening.time = None
+        return opening
+
+    def as_final_begin(self) -> LogEvent:
+        """Return a copy of this event that begins a call whose end reports no further state."""
+        kind = EventKind.BEGIN_WITH_FINAL_STATE
+        opening = LogEvent(self.line, self.action, self.arguments, self.state, self.text, self.node_id, kind)
+        opening.begins = self.begins
+        opening.time = self.time
+        return opening
+
+    @property
+    def completes_step(self) -> bool:
+        """True unless the event only begins or cancels a call."""
+        return self.begins is None and not self.is_cancellation
 
 
 def parse_line(line: str) -> Any:
@@ -99,12 +113,22 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
     action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), state and _nfkc(state), None
     if mapper is not None:
         arguments, state, node = mapper.map_ids(action, arguments, state)
-    event = LogEvent(line_number, action, arguments, state, text, node)
-    if not fields.keys() <= STEP_KEY_SET:
-        event.begins, event.ends, event.thread = map(_normalize_id, map(fields.get, CONCURRENCY_KEYS))
-        if event.begins is not None and (event.ends is not None or action is None or state):
-            hint = "put ends and state on the line that ends the step"
-            raise UsageError("a line with begins must have an action, and neither state nor ends", hint=hint)
+    if fields.keys() <= STEP_KEY_SET:
+        return LogEvent(line_number, action, arguments, state, text, node)
+    begins, ends, cancels, thread = map(_normalize_id, map(fields.get, CONCURRENCY_KEYS))
+    if begins is not None and (ends is not None or action is None or state):
+        hint = "put ends and state on the line that ends the step"
+        raise UsageError("a line with begins must have an action, and neither state nor ends", hint=hint)
+    if cancels is not None and (begins is not None or ends is not None or state):
+        hint = 'return {"cancels": id} for a line that shows that the step did not happen'
+        raise UsageError("a line with cancels must have neither state, begins nor ends", hint=hint)
+    kind = EventKind.ORDINARY if cancels is None else EventKind.CANCELLATION
+    event = LogEvent(line_number, action, arguments, state, text, node, kind)
+    event.begins = begins
+    event.ends = ends if cancels is None else cancels
+    event.thread = thread
+    if action is None and arguments:
+        event.mapper = mapper
     return event
 
 

@@ -15,18 +15,20 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, Self
 
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.configurations import Position
+from quorate.analyses.conformance.event import EventInterpreter
+from quorate.analyses.conformance.logs.call_pairing import complete_call
 from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
 from quorate.analyses.conformance.logs.line import LogEvent
 from quorate.analyses.conformance.logs.reader import LogReader
 from quorate.analyses.conformance.logs.timestamps import ABSOLUTE, ROUNDING_SECONDS
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.errors import UsageError
 
 BASE_DEAD_ENDS, DEAD_ENDS_PER_EVENT, MAX_DEAD_ENDS = 100_000, 25, 1_000_000
 """The search gives up after this many dead ends without getting further into the log. The limit grows with the log,
 because refuting a late event means revisiting every earlier choice."""
-MIN_EVENTS_TO_COMPILE = 500
 HASH_CODES = random.Random(0)
 
 
@@ -72,23 +74,24 @@ class _MergeEntry:
 
 
 def merge_logs(
-    readers: Sequence[LogReader], dfa: MonitorAutomaton, skew: float, interrupted: Callable[[], bool]
+    readers: Sequence[LogReader], dfa: MonitorAutomaton, skew: float, on_reached: Callable[[LogEvent], None]
 ) -> MergedLog:
-    """Read all files and order their events. Raises UsageError if timestamps are missing or cannot be compared."""
-    streams = [_timed_events(reader, file, interrupted) for file, reader in enumerate(readers)]
+    """Read all files and order their events. `on_reached` receives the next event whenever the search gets further into
+    the log. Raises UsageError if timestamps are missing or cannot be compared."""
+    streams = [_timed_events(reader, file) for file, reader in enumerate(readers)]
     by_time = heapq.merge(*streams, key=lambda event: _place(event).time)
-    entries = _pair_calls(list(insert_begin_events(by_time)), skew)
+    entries = _pair_calls(list(insert_begin_events(by_time)), skew, dfa.interpreter)
     _require_comparable_clocks(readers)
-    if len(entries) >= MIN_EVENTS_TO_COMPILE:
-        dfa.compile()
-    monitor = RuntimeMonitor(dfa, interrupted, max_history=0)
+    # The search holds positions, so the engine cannot be switched later.
+    dfa.compile()
+    monitor = RuntimeMonitor(dfa, max_history=0)
     # Slices are independent if every event names its node, and separate searches are far cheaper than a joint one.
     slices = defaultdict[Hashable, list[_MergeEntry]](list)
     for entry in entries:
         slices[entry.node].append(entry)
     start, orders, reordered, gave_up = monitor.position, [], 0, False
     for part in [entries] if None in slices else slices.values():
-        search = _OrderSearch(part, monitor, start, skew, interrupted)
+        search = _OrderSearch(part, monitor, start, skew, on_reached)
         # Once a search has given up, the log cannot pass, so the other slices get only a small budget.
         limit = min(DEAD_ENDS_PER_EVENT * len(part) + (0 if gave_up else BASE_DEAD_ENDS), MAX_DEAD_ENDS)
         orders.append(order := search.run(limit))
@@ -102,12 +105,10 @@ def _place(event: LogEvent) -> FileLine:
     return event.line
 
 
-def _timed_events(reader: LogReader, file: int, interrupted: Callable[[], bool]) -> Iterator[LogEvent]:
+def _timed_events(reader: LogReader, file: int) -> Iterator[LogEvent]:
     """Yield the events of a file, each with a `FileLine` whose time never decreases."""
     latest = -math.inf
     for event in reader:
-        if interrupted():
-            raise KeyboardInterrupt
         if event.time is None:
             message = f"{reader.name}, {reader.unit} {event.line}: the event has no timestamp to merge the files by"
             raise UsageError(message, hint='return it from observe as "time"')
@@ -128,7 +129,7 @@ def _require_comparable_clocks(readers: Sequence[LogReader]) -> None:
         raise UsageError(f"the timestamps of the files cannot be compared: {details}", hint=hint)
 
 
-def _pair_calls(events: Sequence[LogEvent], skew: float) -> list[_MergeEntry]:
+def _pair_calls(events: Sequence[LogEvent], skew: float, interpreter: EventInterpreter) -> list[_MergeEntry]:
     """Pair the begin and end of each call, and give the call an id and a monitor slot that no other file uses.
 
     An end belongs to a begin in its own file or else, as after log rotation, in the only finished file that has one.
@@ -158,8 +159,14 @@ def _pair_calls(events: Sequence[LogEvent], skew: float) -> list[_MergeEntry]:
             opening = by_file.pop(files[0])
             assert opening.slot is not None
             event.ends, slot_free_at[opening.slot] = opening.event.begins, time
-            entry.step, entry.slot, entry.opening = opening.event.merge_with_end(event), opening.slot, opening
+            entry.step = complete_call(opening.event, event, interpreter)
+            entry.slot = opening.slot
+            entry.opening = opening
             entry.node = entry.step.node_id
+    needs_state = {entry.opening for entry in entries if entry.event.state}
+    for entry in entries:
+        if entry.event.begins is not None and entry not in needs_state:
+            entry.event = entry.step = entry.event.as_final_begin()
     return entries
 
 
@@ -189,9 +196,12 @@ class _OrderSearch:
         monitor: RuntimeMonitor,
         start: Position,
         skew: float,
-        interrupted: Callable[[], bool],
+        on_reached: Callable[[LogEvent], None],
     ) -> None:
-        self.entries, self.monitor, self.interrupted, self.gave_up = entries, monitor, interrupted, False
+        self.entries = entries
+        self.monitor = monitor
+        self.on_reached = on_reached
+        self.gave_up = False
         self._window = skew + ROUNDING_SECONDS
         self._files = defaultdict[int, list[_MergeEntry]](list)
         for entry in entries:
@@ -209,10 +219,14 @@ class _OrderSearch:
         path: _Path | None = None
         best, depth, best_depth, choice, budget = path, 0, 0, 0, max_dead_ends
         dead_ends = set[Hashable]()
+        reported_depth = -1
         while depth < len(self.entries):
-            if self.interrupted():
+            if self.monitor.dfa.interrupted():
                 raise KeyboardInterrupt
             candidates = self._candidates()
+            if depth > reported_depth and candidates:
+                reported_depth = depth
+                self.on_reached(candidates[0].event)
             if choice < len(candidates) and (choice or not dead_ends or self._key() not in dead_ends):
                 replaced = self._take(candidates[choice])
                 if replaced is None:

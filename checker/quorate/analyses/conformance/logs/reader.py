@@ -45,7 +45,12 @@ class LogReader:
         clock_skew: float = DEFAULT_CLOCK_SKEW,
         seen_spans: SeenSpans | None = None,
         from_the_middle: bool = False,
+        interrupted: Callable[[], bool] = lambda: False,
     ) -> None:
+        """Iteration raises KeyboardInterrupt once `interrupted` returns True."""
+        self.interrupted = interrupted
+        self.position = 0
+        """The number of the line or span that was read last."""
         self.adapter, self.name, self.mapper, self.from_the_middle = adapter, name, mapper, from_the_middle
         self.line_count = self.event_count = self.ignored = self.duplicates = self.other_signals = 0
         self.skipped, self.clock = SkippedLines(), LogClock(clock_skew)
@@ -73,19 +78,19 @@ class LogReader:
         self._events.close()
         self._records.close()
 
-    def scan_rest(self, interrupted: Callable[[], bool]) -> None:
+    def scan_rest(self) -> None:
         """Read the remaining lines only to raise their errors. The counts and the ids stay as they are."""
         saved = dict(vars(self))
         self.mapper, self.skipped = None, copy.deepcopy(self.skipped)
         try:
             for _ in self._events:
-                if interrupted():
-                    raise KeyboardInterrupt
+                pass
         finally:
             vars(self).update(saved)
 
     def _read_events(self) -> Generator[LogEvent, None, None]:
         for number, text, value in self._records:
+            self._reach(number)
             if value is None:
                 self._skip_truncated(number, text)
                 continue
@@ -103,6 +108,11 @@ class LogReader:
         yield from self._exported_events()
         if self._wrapper is not None and not self.event_count:
             raise self._wrapper_error(*self._wrapper, "the adapter found no event in it")
+
+    def _reach(self, number: int) -> None:
+        self.position = number
+        if self.interrupted():
+            raise KeyboardInterrupt
 
     def _translate(self, number: int, text: str, value: Any) -> LogEvent | None:
         """Return the event for a record that is not a span, with its time."""
@@ -208,6 +218,7 @@ class LogReader:
 
     def _add_span(self, span: dict[str, Any]) -> None:
         self.line_count += 1
+        self._reach(self.line_count)
         if not self._has_line_events:
             self._export_unit = "span"
         try:
@@ -236,6 +247,7 @@ class LogReader:
         # A collector batches records by resource, so the file is not in time order.
         for number, record in sorted(enumerate(self._log_records, 1), key=lambda pair: pair[1]["time"] or 0):
             self.line_count += 1
+            self._reach(number)
             if not self._has_line_events:
                 self._export_unit = "log record"
             if (event := self._translate(number, json.dumps(record), record)) is not None:

@@ -35,6 +35,8 @@ class LogStatsCollector:
         action = event.action
         if isinstance(event, LogEvent) and event.ends is not None:
             begin_action, start = self._pending.pop(event.ends, (None, None))
+            if event.is_cancellation:
+                return
             action = action or begin_action
             if action and start is not None and event.time is not None and len(self._samples[action]) < MAX_SAMPLES:
                 self._samples[action].append(event.time - start)

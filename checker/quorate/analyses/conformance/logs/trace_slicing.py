@@ -10,9 +10,10 @@ from collections.abc import Callable, Hashable
 from contextlib import suppress
 from itertools import count
 
-from quorate.analyses.conformance.backtracking import OverlapLimitError
+from quorate.analyses.conformance.backtracking import Linearization
 from quorate.analyses.conformance.configurations import Position, as_config_set
 from quorate.analyses.conformance.event import ConformanceFailure, Event
+from quorate.analyses.conformance.limits import MonitorLimitError
 from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.compiler.compile import compile_model
 from quorate.compiler.ir_walk import write_set
@@ -32,7 +33,7 @@ class SliceGroup:
 
 
 UNDECIDED = SliceGroup(None)
-"""The group of the slices that reached the limit on overlapping operations, and are no longer checked."""
+"""The group of the slices that reached a limit of the monitor, and are no longer checked."""
 
 
 class SlicingMonitor:
@@ -46,7 +47,7 @@ class SlicingMonitor:
         self._groups = {monitor.position: self._default_group}
         self._group_of: dict[Hashable, SliceGroup] = {}
         self._slots: dict[Hashable, int] = {}
-        self.limit_error: OverlapLimitError | None = None
+        self.limit_error: MonitorLimitError | None = None
         """The error of the first undecided slice. It is deferred, because another slice may still have a violation."""
 
     @property
@@ -74,7 +75,7 @@ class SlicingMonitor:
         """Advance over a completed step, or over the end of the pending call `call_id`."""
         slot = None if call_id is None else self._slots.pop(call_id)
         self._advance_slices(getattr(event, "node_id", None), lambda: self.monitor.advance(event, slot))
-        if self.failure is None:
+        if self.failure is None and not event.is_cancellation:
             self.event_count += 1
 
     def failing_node(self) -> Hashable:
@@ -86,9 +87,10 @@ class SlicingMonitor:
         return [config.state for config in as_config_set(self._find_group(node).position).configs]
 
     def compile(self) -> None:
-        """Switch to the compiled engine, unless a call is pending."""
+        """Switch to the compiled engine, unless a call is pending or the monitor is backtracking."""
         groups = list(self._groups.values())
-        if not any(as_config_set(group.position).calls for group in groups):
+        current = [as_config_set(group.position) for group in groups]
+        if not any(position.calls or isinstance(position, Linearization) for position in current):
             positions = self.monitor.compile([group.position for group in groups])
             self._groups = {}
             for group, position in zip(groups, positions, strict=True):
@@ -114,7 +116,7 @@ class SlicingMonitor:
             self.monitor.position = old_group.position
             try:
                 advance()
-            except OverlapLimitError as error:
+            except MonitorLimitError as error:
                 self.limit_error = self.limit_error or error.with_traceback(None)
                 if node in self._group_of:
                     self._leave_group(old_group)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from quorate.analyses.conformance.limits import MAX_POSSIBLE_STATES
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
-from quorate.execution.state_estimation import MAX_POSSIBLE_STATES
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.search.exploration import Exploration, SearchOptions

@@ -14,8 +14,8 @@ from types import FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
+from quorate.analyses.conformance.automaton import MonitorAutomaton
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.analyses.conformance.tracebacks import HARNESS_DIR
 from quorate.execution.partial_state_match import observation_key
 
