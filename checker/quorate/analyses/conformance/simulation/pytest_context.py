@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import threading
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -63,6 +64,17 @@ class RunningTest:
     @property
     def wants_receipt(self) -> bool:
         return self.request is not None and bool(self.request.config.getoption("quorate_receipt", None))
+
+    @property
+    def is_killed_on_timeout(self) -> bool:
+        """True if pytest-timeout uses its thread method, as it does on Windows, which ends the whole process."""
+        return any(thread.name.startswith("pytest_timeout ") for thread in threading.enumerate())
+
+    def stop_session(self) -> bool:
+        """Make pytest stop after this test, as Ctrl-C does. Return False if pytest is not running the test."""
+        if self.request is not None:
+            self.request.session.shouldstop = "KeyboardInterrupt"
+        return self.request is not None
 
     def report(self, uncovered: list[str], statistics: Mapping[str, Any] | None) -> None:
         """Attach the actions never exercised, and the statistics for `quorate receipt`, to the pytest report."""

@@ -8,13 +8,15 @@ import io
 import logging
 import os
 import sys
+import traceback
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from typing import Any
 
 from quorate.analyses.conformance.adapter import Adapter
-from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.automaton import MonitorAutomaton
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.analyses.conformance.monitored_run import NO_STEP_HINT, NO_STEP_MESSAGE, attach_monitor
 from quorate.analyses.conformance.simulation.choice_sequence import (
     DELAYS,
@@ -101,6 +103,8 @@ class ScheduleSearch:
         self.is_async = inspect.iscoroutinefunction(scenario)
         self.choice_points, self.pool = 0, PreemptionPool(packages)
         self.first_result: SimulatedRunResult | None = None
+        self._unconfirmed: tuple[SimulatedRunResult, str, bool] | None = None
+        """A failing run that is still being analyzed, its origin, and whether it was the first run of the process."""
         self.clock = VirtualClock()
         self.dfa = None if adapter is None else MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
         self.statistics = RunStatistics() if test.wants_receipt and adapter is not None else None
@@ -165,7 +169,11 @@ class ScheduleSearch:
         if len(sys.modules) == loaded or isinstance(result.failure, QuorateError):
             return result, True
         repatch()
-        return self.run(schedule), result.failure is not None
+        if result.failure is not None:
+            self._unconfirmed = result, "first run", True
+        rerun = self.run(schedule)
+        self._unconfirmed = None
+        return rerun, result.failure is not None
 
     def run(
         self,
@@ -233,6 +241,12 @@ class ScheduleSearch:
         """Shrink and report a failure, or explain why it is not reproducible."""
         if isinstance(result.failure, QuorateError):
             return self.report_failure(result, "")
+        self._unconfirmed = result, origin, is_first
+        if self.test.is_killed_on_timeout:
+            # Nothing can be reported after such a timeout, but it prints the output that was captured before.
+            summary = "".join(traceback.format_exception_only(result.failure)).strip()
+            command = self._unconfirmed_command(result, is_first=is_first)
+            sys.stderr.write(f"Shrinking a failure ({origin}): {summary}\nreproduce: {command}\n")
         with suppress_output():
             flakiness = "" if is_first else self.diagnose_flakiness(UNPERTURBED, None)
             result = result if flakiness else self.shrink_failure(result)
@@ -247,6 +261,20 @@ class ScheduleSearch:
         needs_warmup = not (is_first or result.choices.preemptions or self.matches_first_run())
         command = shell.with_env_var(REPLAY_VAR, f"{EMPTY_SCHEDULE}/" * needs_warmup + encoded, self.test.command)
         return self.report_failure(result, describe_trigger(result.choices.descriptions, origin), command)
+
+    def report_unconfirmed_failure(self, cause: str) -> BaseException | None:
+        """Return the failure whose analysis `cause` interrupted, with its original schedule, or None."""
+        if self._unconfirmed is None:
+            return None
+        result, origin, is_first = self._unconfirmed
+        trigger = describe_trigger(result.choices.descriptions, origin)
+        trigger += f"\nThis schedule is neither shrunk nor confirmed, because {cause} interrupted the test."
+        return self.report_failure(result, trigger, self._unconfirmed_command(result, is_first=is_first))
+
+    def _unconfirmed_command(self, result: SimulatedRunResult, *, is_first: bool) -> str:
+        # The failure may depend on a process that an earlier run has warmed up.
+        warmup = "" if is_first or result.choices.preemptions else f"{EMPTY_SCHEDULE}/"
+        return shell.with_env_var(REPLAY_VAR, warmup + format_schedule(result.choices.schedule), self.test.command)
 
     def matches_first_run(self) -> bool:
         """Return whether an unperturbed run still behaves like the first, which may have filled a connection pool."""

@@ -108,17 +108,7 @@ def schedules(
                 watchdog.raise_if_timed_out()
 
             search = ScheduleSearch(adapter_class, program, context, longest, within, faults, after_run, packages)
-            install_audit_hook()
-            # A run can be aborted at any point, which leaves connections open.
-            ignore_leaks = warnings.catch_warnings(action="ignore", category=ResourceWarning)
-            with (
-                watchdog.watch(),
-                ignore_leaks,
-                patch_existing_locks(),
-                snapshot_databases(),
-                simulated_environment(search.clock) as repatch,
-            ):
-                failure = search.find_failure(runs, context.seed_override or seed, repatch)
+            failure = _find_failure(search, watchdog, runs, context.seed_override or seed)
             if failure is not None:
                 raise failure
             for obstacle in sorted(search.pool.obstacles):
@@ -137,6 +127,34 @@ def schedules(
         return test
 
     return decorate if bare_test is None else decorate(bare_test)
+
+
+def _find_failure(search: ScheduleSearch, watchdog: Watchdog, runs: int, seed: object) -> BaseException | None:
+    """Run the search in the simulated environment. A failure takes precedence over a later timeout or Ctrl-C."""
+    __tracebackhide__ = True
+    install_audit_hook()
+    # A run can be aborted at any point, which leaves connections open.
+    ignore_leaks = warnings.catch_warnings(action="ignore", category=ResourceWarning)
+    failure = None
+    try:
+        with (
+            watchdog.watch(),
+            ignore_leaks,
+            patch_existing_locks(),
+            snapshot_databases(),
+            simulated_environment(search.clock) as repatch,
+        ):
+            failure = search.find_failure(runs, seed, repatch)
+    except BaseException as interruption:
+        if not (watchdog.has_timed_out or isinstance(interruption, KeyboardInterrupt)):
+            raise
+        if failure is None:
+            failure = search.report_unconfirmed_failure("a timeout" if watchdog.has_timed_out else "Ctrl-C")
+        if failure is None:
+            raise
+        if not watchdog.has_timed_out and not search.test.stop_session():
+            raise interruption from failure
+    return failure
 
 
 def _check_faults(faults: Collection[str]) -> None:

@@ -53,6 +53,10 @@ class Watchdog:
                 assert self._timeout is not None
                 raise self._timeout.with_traceback(interruption.__traceback__) from None
 
+    @property
+    def has_timed_out(self) -> bool:
+        return self._timeout is not None
+
     def raise_if_timed_out(self) -> None:
         """End the test after a timeout, even if the code under test swallowed the exception."""
         if self._timeout is not None:
