@@ -12,6 +12,7 @@ from quorate.analyses.prove.parameterized.sum_abstraction import SumAbstraction
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.type_encodings import ENCODING_BY_TYPE
 from quorate.analyses.prove.parameterized.values import (
+    equal_terms,
     exists,
     for_all,
     for_all_triggered,
@@ -45,6 +46,7 @@ class ModelTheory(EncodingRegistry):
         if free_variables(threshold):
             # The quorum predicate would depend on a quantified variable.
             raise CannotEncode("unsupported comparison of a count with a threshold that depends on a loop variable")
+        threshold = self._canonical_threshold(node, threshold)
         key = node, threshold.get_id()
         if key not in self._quorums:
             nodes, name = self.encoding(node).sort(), f"{node.describe()} {threshold.sexpr()}"
@@ -65,6 +67,16 @@ class ModelTheory(EncodingRegistry):
                     self._add_intersection_axiom((member, is_quorum), tuple(others))
         _, member, is_quorum = self._quorums[key]
         return member, is_quorum
+
+    def _canonical_threshold(self, node: NodeType, threshold: IntTerm) -> IntTerm:
+        """Return the first threshold seen that always equals this one, as `n // 2 + 1` equals `(n + 2) // 2`.
+
+        Equal thresholds must share a sort, because no axiom converts a quorum of one sort to another.
+        """
+        for other, size, _, _ in self.quorums():
+            if other == node and self.params.is_valid(equal_terms(size, threshold)):
+                return size
+        return threshold
 
     def quorums(self) -> list[tuple[NodeType, IntTerm, Any, Any]]:
         """Return the node type, the minimum size, and the member and quorum predicates of each sort of node sets."""
