@@ -1,0 +1,5 @@
+"""The model Raft."""
+
+from raft.messages import Raft
+
+__all__ = ["Raft"]
