@@ -4,19 +4,19 @@ Each `searches/format_N` folder was written by a release that stopped at depth 8
 changing a comment in the checker made every stored search unreadable.
 """
 
-import json
 import shutil
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 import quorate
-from quorate.analyses.disk_search.format_1 import Format1Reader
-from quorate.analyses.disk_search.format_2 import Format2Fingerprints
-from quorate.analyses.disk_search.resume_key import compute_resume_key, describe_mismatch
-from quorate.analyses.disk_search.search_directory import FORMAT_VERSION
+from quorate.analyses.disk_search.checkpoint import CheckpointCodec
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.disk_search.search_directory import FORMAT_VERSION, SearchDirectory
+from quorate.codegen.coverage import plan_coverage
 from quorate.compiler.compile import compile_model
-from quorate.compiler.fingerprint import Fingerprinter
+from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model
 
 SEARCHES = Path(__file__).with_name("searches")
@@ -46,6 +46,7 @@ def test_stored_search_resumes(stored, tmp_path):
 EDITS = {
     "a comment": ("self.count += 1", "self.count += 1  # one more", None),
     "a docstring": ("Seen after it went on.", "Both are gone.", None),
+    "a milestone": ("    def is_free(", '    @milestone("{clerk} is free")\n    def is_free(', None),
     "a bound": ("len(self.sent) < 2", "len(self.sent) < 1", "send"),
     "a condition of a property": ("len(self.scales) == 1", "len(self.scales) == 2", "weighed"),
     "a constraint": ("not all(self.busy", "not any(self.busy", "not_all_busy"),
@@ -61,23 +62,18 @@ def test_only_semantic_model_edits_invalidate_a_stored_search(stored, edit, tmp_
     old, new, edited = EDITS[edit]
     source = (SEARCHES / "post_office.py").read_text()
     assert old in source
-    (tmp_path / "post_office.py").write_text(source.replace(old, new))
+    (tmp_path / "post_office.py").write_text(source.replace(old, new).replace("    within,", "    within, milestone,"))
     model = find_model(str(tmp_path / "post_office.py"))()
     system = compile_model(model)
-    metadata = json.loads((stored / "search.json").read_text())
-    method = Format2Fingerprints if metadata.get("format") == 2 else Fingerprinter
-    current = compute_resume_key(model, system, model.model_properties(), OPTIONS, method)
-    if "format" in metadata:
-        mismatch = describe_mismatch(metadata, {**metadata, **current})
-    else:
-        mismatch = Format1Reader(stored, metadata, current, system).describe_mismatch()
-    assert (mismatch is None) == (edited is None)
-    assert edited is None or f": {edited}" in mismatch
-
-
-def test_format_2_fingerprint_of_a_property_template_is_unchanged():
-    """Renaming the templates' decorator once changed this digest, which the release 86bd0b6 stored."""
-    model = find_model("lock-server")()
-    chosen = [prop for prop in model.model_properties() if prop.name == "mutual_exclusion"]
-    key = compute_resume_key(model, compile_model(model, chosen), chosen, OPTIONS, Format2Fingerprints)
-    assert key["properties"] == [["mutual_exclusion", "invariant 11d3f6ce59e9347dbccf512327b118f2"]]
+    folder = shutil.copytree(stored, tmp_path / "levels")
+    make_key = partial(compute_resume_key, model, system, model.model_properties(), OPTIONS)
+    open_search = partial(
+        SearchDirectory, folder, make_key, CheckpointCodec(system, plan_coverage(system)), resume=True
+    )
+    if edited is None:
+        open_search().close()
+        return
+    with pytest.raises(UsageError, match=f": {edited}") as refusal:
+        open_search()
+    # Before 1.0.0, an upgrade is as likely a cause as an edit.
+    assert ("upgrade" in refusal.value.message) == (stored.name in ("format_1", "format_2"))

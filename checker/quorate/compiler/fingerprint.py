@@ -1,6 +1,7 @@
 """Stable fingerprints of a model's functions, and canonical descriptions of its types.
 
-Both are independent of comments, formatting and source position, and of how a given release compiles the model.
+Both are independent of comments, formatting, source position, annotations and decorators, and of how a given release
+compiles the model.
 """
 
 from __future__ import annotations
@@ -10,7 +11,8 @@ import enum
 import hashlib
 import itertools
 import os
-from collections.abc import Callable, Iterator
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import BuiltinFunctionType, FunctionType
@@ -27,7 +29,8 @@ from quorate.language.properties.base import Property
 from quorate.language.types import Compound, EnumType, NodeValue, Type
 
 _IGNORED_AST_FIELDS = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}
-"""The AST fields that do not affect a function's behavior."""
+"""The AST fields that do not affect a function's behavior. A decorator has already done its work, such as declaring
+the argument types, when a function is fingerprinted."""
 
 
 _QUORATE_DIR = f"{Path(__file__).parents[1]}{os.sep}"
@@ -55,12 +58,23 @@ class DependencyClosure:
     attributes: dict[str, None] = field(default_factory=dict)
 
 
+@dataclass(frozen=True)
+class _FunctionSummary:
+    """A function's serialized AST, the attribute names in its source, and the values of the names that it uses."""
+
+    syntax: str
+    attributes: list[str]
+    values: list[tuple[str, Any]]
+
+
 class Fingerprinter:
     """A hasher for a model's functions and everything that their source refers to, transitively."""
 
     def __init__(self, model: Model) -> None:
         """Create a fingerprinter for a model, which must compile without errors."""
-        self.model, self.sources = model, SourceCache()
+        self.model = model
+        self.sources = SourceCache()
+        self._summaries: dict[FunctionType, _FunctionSummary] = {}
 
     def fingerprint(self, *functions: Callable[..., Any], types: tuple[Type, ...] = ()) -> str:
         """Return the fingerprint of functions and of the `types` of their arguments."""
@@ -103,13 +117,36 @@ class Fingerprinter:
     def _describe_function(self, function: FunctionType, closure: DependencyClosure) -> list[str]:
         """Describe a function's source, and the value of each name that it uses."""
         try:
-            source = self.sources.function(function)
+            summary = self._summarize(function)
         except LoadError:
             # The compiler never needed this source, or the model would not have compiled.
             return []
-        closure.attributes |= dict.fromkeys(node.attr for node in source.nodes if isinstance(node, ast.Attribute))
-        names = [*self._resolve_names(source), *self._default_values(function)]
-        return [_dump_ast(source.tree), *(f"{name} = {self._describe_value(value, closure)}" for name, value in names)]
+        closure.attributes |= dict.fromkeys(summary.attributes)
+        return [summary.syntax, *(f"{name} = {self._describe_value(value, closure)}" for name, value in summary.values)]
+
+    def _summarize(self, function: FunctionType) -> _FunctionSummary:
+        """Analyze a function's source, once for all the actions and properties that use it."""
+        if function not in self._summaries:
+            source = self.sources.function(function)
+            attributes = [node.attr for node in self._nodes(source) if isinstance(node, ast.Attribute)]
+            values = [*self._resolve_names(source), *self._default_values(function)]
+            self._summaries[function] = _FunctionSummary(_dump_ast(source.tree), attributes, values)
+        return self._summaries[function]
+
+    def _nodes(self, source: SourceFunction) -> Iterable[ast.AST]:
+        """Yield the nodes of a function whose names are part of its fingerprint, in breadth-first order."""
+        queue = deque[ast.AST]([source.tree])
+        while queue:
+            node = queue.popleft()
+            yield node
+            for name, value in ast.iter_fields(node):
+                if name not in _IGNORED_AST_FIELDS:
+                    children = value if isinstance(value, list) else [value]
+                    queue.extend(child for child in children if isinstance(child, ast.AST))
+
+    def _classes(self) -> Iterable[type]:
+        """Return the classes in which a model attribute can be defined."""
+        return self.model._declaring_classes()
 
     def _default_values(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
         yield from (("default", value) for value in function.__defaults__ or ())
@@ -129,7 +166,7 @@ class Fingerprinter:
         scope = function.__globals__ | {name: cell.cell_contents for name, cell in cells}
         for local in (*source.parameters, *source.local_names):
             scope.pop(local, None)
-        for node in source.nodes:
+        for node in self._nodes(source):
             if isinstance(node, ast.Name) and node.id in scope:
                 yield node.id, scope[node.id]
             elif isinstance(node, ast.Attribute) and (static := _static_value(node, scope)) is not None:
@@ -145,7 +182,7 @@ class Fingerprinter:
         if name in self.model.types:
             yield name, self.model.types[name]
             return
-        for base in self.model._declaring_classes():
+        for base in self._classes():
             if name in vars(base) and not self._adds_only_history(vars(base)[name]):
                 yield name, vars(base)[name]
 

@@ -12,7 +12,7 @@ from quorate.language.loading.finder import find_model
 TEXT = '''
 from enum import Enum
 
-from quorate import Int, Map, Model, Node, Param, Var, action, require
+from quorate import Int, Map, Model, Node, Param, Var, action, milestone, require
 
 MOST = 3
 LIMITS = type("Limits", (), {"low": 1})
@@ -62,6 +62,9 @@ SAME = {
     "a docstring": ("A car goes on.", "One car goes further."),
     "brackets and blanks": ("lane != self.half", "( lane  !=  self.half )"),
     "an annotation": ("def go(self, car, lane):", "def go(self, car, lane) -> None:"),
+    "an annotation with a global name": ("def doubled(n):", "def doubled(n: Light):"),
+    "a milestone": ("    def may_go(", '    @milestone("{car} may go")\n    def may_go('),
+    "fairness": ("lane=Lane)", "lane=Lane, fair='weak', rate=MOST)"),
     "what it does not read": ("self.light = Light.RED", "self.light = Light.GREEN"),
 }
 OTHER = {

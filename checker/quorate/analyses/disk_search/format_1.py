@@ -17,7 +17,7 @@ from typing import Any
 
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
 from quorate.analyses.disk_search.kernel_serialization import make_enum
-from quorate.analyses.disk_search.resume_key import describe_mismatch
+from quorate.analyses.disk_search.key_mismatch import MODEL_SECTIONS, describe_mismatch
 from quorate.analyses.disk_search.tasks import StateFinding, StateSegment
 from quorate.codegen.coverage import plan_coverage
 from quorate.compiler import ir
@@ -47,13 +47,13 @@ class Format1Reader:
     def describe_mismatch(self) -> str | None:
         """Describe how the stored search differs from the wanted one, or return None if they match."""
         stored, wanted = dict(self.metadata), self.wanted
-        key = {**wanted, "model": stored["model"], "options": stored["options"]}
+        key = {**wanted, "model": stored["model"], "options": stored["options"], "corrections": []}
         if stored["parameters"] != {name: str(value) for name, value in wanted["parameters"].items()}:
             key["parameters"] = stored["parameters"]
         if stored["properties"] != [name for name, _ in wanted["properties"]]:
             key["properties"] = [[name, ""] for name in stored["properties"]]
             return describe_mismatch(key, wanted)
-        for section in ("variables", "actions", "constraints", "properties"):
+        for section in MODEL_SECTIONS:
             before = [_normalized_text(item) for item in getattr(self.stored_system, section)]
             current = [_normalized_text(item) for item in getattr(self.system, section)]
             key[section] = [
@@ -62,7 +62,7 @@ class Format1Reader:
             if before != current and key[section] == wanted[section]:
                 # An entry was removed or reordered.
                 key[section].append(["", ""])
-        return describe_mismatch(key, wanted)
+        return describe_mismatch(key, wanted, is_before_1_0=True)
 
     def read_checkpoint(self) -> dict[str, Any] | None:
         """Return the stored checkpoint in the form of `CheckpointCodec.to_data`, or None if there is none."""

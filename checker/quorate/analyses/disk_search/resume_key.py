@@ -2,7 +2,8 @@
 
 Stored states keep their meaning if the variables have the same types and bit layout. They remain correct if the
 parameters and the fingerprints of all actions, constraints and properties are the same. Initial states are compared
-separately. The key does not depend on how Quorate compiles or searches.
+separately. The key does not depend on how Quorate compiles or searches, except that it lists the corrected results
+that concern the model.
 """
 
 from __future__ import annotations
@@ -10,10 +11,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from quorate.analyses.corrections import correction_names
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler import ir
 from quorate.compiler.fingerprint import Fingerprinter, canonical_type
-from quorate.data.errors import join_names
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
@@ -51,30 +52,5 @@ def compute_resume_key(
         "actions": [[action.name, action_fingerprint(action.name)] for action in system.actions],
         "constraints": property_fingerprints(model.constraints()),
         "properties": property_fingerprints(chosen),
+        "corrections": list(correction_names(model)),
     }
-
-
-def describe_mismatch(old: dict[str, Any], wanted: dict[str, Any]) -> str | None:
-    """Describe how the stored resume key `old` differs from the `wanted` one, or return None if they match."""
-    if old["model"] != wanted["model"]:
-        return f"the stored search is of {old['model']}, not of {wanted['model']}"
-    if old["parameters"] != wanted["parameters"]:
-        return f"the stored search uses {', '.join(f'{name}={value}' for name, value in old['parameters'].items())}"
-    if [name for name, _ in old["properties"]] != [name for name, _ in wanted["properties"]]:
-        return f"the stored search checks {join_names([name for name, _ in old['properties']]) or 'no property'}"
-    if old["options"] != wanted["options"]:
-        old, wanted = old["options"], wanted["options"]
-        return (
-            f"the stored search uses {', '.join(f'{name}={old[name]}' for name in wanted if old[name] != wanted[name])}"
-        )
-    edited = [
-        str(entry[0])
-        for section in ("variables", "actions", "constraints", "properties")
-        for entry in wanted[section]
-        if entry not in old[section]
-    ]
-    if edited:
-        return f"{wanted['model']} was edited since this search began: {join_names(edited)}"
-    if old != wanted:
-        return f"{wanted['model']} was edited since this search began"
-    return None

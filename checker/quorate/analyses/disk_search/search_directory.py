@@ -14,16 +14,17 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, Self, TypeAlias
 
+from quorate.analyses.corrections import CORRECTIONS
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
-from quorate.analyses.disk_search.format_2 import Format2Fingerprints
+from quorate.analyses.disk_search.key_mismatch import describe_mismatch
 from quorate.analyses.disk_search.lock import LOCK_FILE, DirectoryLock
-from quorate.analyses.disk_search.resume_key import describe_mismatch
+from quorate.analyses.disk_search.old_fingerprints import OLD_FINGERPRINTS
 from quorate.compiler.fingerprint import Fingerprinter
 from quorate.data.errors import QuorateError, UsageError
 from quorate.host.files import discard_file, replace_file, sync_to_disk
 
-FORMAT_VERSION = 3
-"""The current format. `format_1` (which stored no version number) and `format_2` read the older ones."""
+FORMAT_VERSION = 4
+"""The current format. `format_1` (which stored no version number) and `old_fingerprints` read the older ones."""
 ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
 METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
 _DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
@@ -85,12 +86,25 @@ class SearchDirectory:
             meta = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": legacy.read_symmetric_types()}
             self.write_json(METADATA_FILE, meta)
             legacy.remove_legacy_files()
-        if version == 2:
-            self._require_resumable(describe_mismatch(meta, {**meta, **self.make_key(Format2Fingerprints)}), resume)
+        elif version in OLD_FINGERPRINTS:
+            self._require_resumable(self._describe_old_mismatch(meta, version), resume)
             meta = {**meta, **self.resume_key, "format": FORMAT_VERSION}
             self.write_json(METADATA_FILE, meta)
-        self._require_resumable(describe_mismatch(meta, {**meta, **self.resume_key}), resume)
+        self._require_resumable(describe_mismatch(meta, self.resume_key), resume)
         return meta
+
+    def _describe_old_mismatch(self, meta: dict[str, Any], version: int) -> str | None:
+        """Compare the metadata of format 2 or 3 with the key that its release would compute for the model."""
+        # These formats list no corrections. Version 1.0.0 wrote format 3, and had the corrections of 0.1.0.
+        known = [correction.name for correction in CORRECTIONS if version == 3 and correction.after == "0.1.0"]
+        stored = {**meta, "corrections": known}
+        first_mismatch = None
+        for method in OLD_FINGERPRINTS[version]:
+            mismatch = describe_mismatch(stored, self.make_key(method), is_before_1_0=version == 2)
+            if mismatch is None:
+                return None
+            first_mismatch = first_mismatch or mismatch
+        return first_mismatch
 
     def _require_resumable(self, mismatch: str | None, resume: bool) -> None:
         if mismatch is not None:

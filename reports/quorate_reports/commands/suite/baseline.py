@@ -9,14 +9,17 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
+from quorate.analyses.corrections import describe_corrections, missing_corrections
 from quorate.data.errors import UsageError
 from quorate.language.generated_steps import is_possible_step, removed_step_label
 from quorate_reports.commands.suite import legacy_config
 from quorate_reports.commands.suite.config import read_toml
-from quorate_reports.commands.suite.runner import BaselineCounts
+from quorate_reports.commands.suite.runner import BaselineCounts, EntryOutcome
 from quorate_reports.text.wording import pluralize
 
-VERSION = 3
+VERSION = 4
+VERSION_WITHOUT_CORRECTIONS = 3
+"""The version of a baseline in which no check lists `corrections`, so that Quorate 1.0.0 can still read it."""
 MAX_LISTED_DEPTHS = 3
 """The number of BFS depths with a changed state count that are reported individually."""
 REGENERATE_HINT = "run `quorate test --update` to regenerate it"
@@ -32,12 +35,12 @@ def read_baseline(path: Path) -> dict[str, BaselineCounts]:
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
     version = data.get("version")
-    if version not in (VERSION, legacy_config.VERSION):
-        message = f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} and {VERSION}"
+    if version not in (legacy_config.VERSION, VERSION_WITHOUT_CORRECTIONS, VERSION):
+        message = f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} to {VERSION}"
         raise UsageError(message, hint=REGENERATE_HINT)
     try:
         checks = data.get("check", [])
-        checks = checks if version == VERSION else map(legacy_config.upgrade_baseline_entry, checks)
+        checks = map(legacy_config.upgrade_baseline_entry, checks) if version == legacy_config.VERSION else checks
         return {entry["name"]: _parse_counts(entry) for entry in checks}
     except KeyError as error:
         problem = f"a check lacks the key {error.args[0]}"
@@ -60,13 +63,15 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
         stopped_early=False,
         is_reduced=False,
         labels={},
+        corrections=tuple(map(str, entry.get("corrections", ()))),
     )
 
 
 def format_baseline(baseline: Mapping[str, BaselineCounts]) -> str:
     """Serialize a baseline as diff-friendly TOML, sorted by check name and with one value per line."""
     parts = ["# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code.\n"]
-    parts.append(f"version = {VERSION}\n")
+    has_corrections = any(counts.corrections for counts in baseline.values())
+    parts.append(f"version = {VERSION if has_corrections else VERSION_WITHOUT_CORRECTIONS}\n")
     for name in sorted(baseline):
         parts += ["\n[[check]]\n", *(f"{line}\n" for line in _format_check(name, baseline[name]))]
     return "".join(parts)
@@ -88,6 +93,8 @@ def _format_check(name: str, counts: BaselineCounts) -> Iterator[str]:
         yield f"{key} = {getattr(counts, key)}"
     yield f"digest = {_toml_string(counts.digest)}"
     yield f"levels = {list(counts.levels)}"
+    if counts.corrections:
+        yield f"corrections = [{', '.join(map(_toml_string, counts.corrections))}]"
     yield "[check.actions]"
     for action, numbers in counts.actions.items():
         yield f"{_toml_string(action)} = {list(numbers)}"
@@ -102,6 +109,22 @@ def _format_check(name: str, counts: BaselineCounts) -> Iterator[str]:
 def _toml_string(text: str) -> str:
     """Quote `text` for TOML, which shares JSON's escapes except for surrogate pairs and also requires escaping DEL."""
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
+
+
+def with_differences(outcome: EntryOutcome, recorded: BaselineCounts | None) -> EntryOutcome:
+    """Add the differences from the `recorded` result to an outcome, and the corrections that may explain them."""
+    if recorded is None or outcome.counts is None:
+        return outcome
+    differences = compare_with_baseline(recorded, outcome.counts)
+    corrections = missing_corrections(outcome.counts.corrections, recorded.corrections)
+    note = None
+    if differences and corrections:
+        # A baseline has no fingerprint of the model, so it cannot tell an edit from an upgrade.
+        note = (
+            "an earlier release wrote this baseline; if you did not edit the model, the cause is the upgrade: "
+            f"{describe_corrections(corrections)}"
+        )
+    return replace(outcome, differences=differences, upgrade_note=note)
 
 
 def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str, ...]:

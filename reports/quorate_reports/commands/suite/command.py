@@ -24,7 +24,7 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import require_writable
-from quorate_reports.commands.suite.baseline import compare_with_baseline, format_baseline, read_baseline
+from quorate_reports.commands.suite.baseline import format_baseline, read_baseline, with_differences
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
 from quorate_reports.commands.suite.progress import SuiteProgressTable
 from quorate_reports.commands.suite.report import (
@@ -160,8 +160,7 @@ class TestCommand:
                 if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and self.interrupted():
                     outcome = replace(outcome, is_interrupted=True)
                 recorded = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
-                if outcome.counts is not None and recorded is not None:
-                    outcome = replace(outcome, differences=compare_with_baseline(recorded, outcome.counts))
+                outcome = with_differences(outcome, recorded)
                 outcomes[_entry_key(outcome.entry)] = outcome
                 if table is not None and not outcome.is_interrupted:
                     table.on_finished(outcome)

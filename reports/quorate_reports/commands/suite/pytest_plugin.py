@@ -144,10 +144,8 @@ class SuiteItem(pytest.Item):
 
     def runtest(self) -> None:
         """Run the check and compare its result with the expectation and the baseline."""
-        from dataclasses import replace
-
         from quorate.host.interrupt import DeferredInterrupt
-        from quorate_reports.commands.suite.baseline import compare_with_baseline, read_baseline
+        from quorate_reports.commands.suite.baseline import read_baseline, with_differences
         from quorate_reports.commands.suite.config import Suite
         from quorate_reports.commands.suite.report import list_findings
         from quorate_reports.commands.suite.runner import run_entry
@@ -158,8 +156,7 @@ class SuiteItem(pytest.Item):
             # The search absorbed the Ctrl-C, so pass it on to pytest.
             raise KeyboardInterrupt
         recorded = read_baseline(Suite(self.path, ()).lock).get(self.entry.name)
-        if recorded is not None and outcome.counts is not None:
-            outcome = replace(outcome, differences=compare_with_baseline(recorded, outcome.counts))
+        outcome = with_differences(outcome, recorded)
         if outcome.is_as_expected:
             return
         lines = [*list_findings(outcome), *([outcome.error] if outcome.error else [])]

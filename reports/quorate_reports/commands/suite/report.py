@@ -55,9 +55,11 @@ def outcome_exit_code(outcome: EntryOutcome) -> Exit:
 
 def list_findings(outcome: EntryOutcome) -> tuple[str, ...]:
     """Return a check's unmet expectations, plus its baseline differences unless it has an unexpected counterexample."""
+    notes = () if outcome.upgrade_note is None else (f"note: {outcome.upgrade_note}",)
     if outcome.problems and outcome.counterexample is not None:
-        return outcome.problems
-    return (*outcome.problems, *(f"baseline: {difference}" for difference in outcome.differences))
+        return (*outcome.problems, *notes)
+    # The note precedes the differences, of which the text report prints only the first few.
+    return (*outcome.problems, *notes, *(f"baseline: {difference}" for difference in outcome.differences))
 
 
 def report_to_data(report: SuiteReport) -> dict[str, Any]:
@@ -88,6 +90,7 @@ def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
         "digest": None if counts is None else counts.digest or None,
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
+        "upgrade_note": outcome.upgrade_note,
         "error": outcome.error,
         "trace": None if outcome.counterexample is None else trace_to_data(outcome.counterexample),
     }

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, TypeAlias
 
+from quorate.analyses.corrections import correction_names
 from quorate.data.errors import NOTHING_CHECKED, Exit, QuorateError, UsageError, did_you_mean
 from quorate.data.results import CheckResult, Progress, ProofResult, PropertyResult
 from quorate.data.trace import TEMPORAL_KINDS, Trace
@@ -51,6 +52,8 @@ class BaselineCounts:
     is_reduced: bool = False
     labels: Mapping[str, str] = field(default_factory=dict, compare=False)
     """The names that reports use for the steps of database transactions. They are not stored."""
+    corrections: tuple[str, ...] = ()
+    """The corrected results that concerned the model in the version of Quorate that ran the check."""
 
 
 @dataclass(frozen=True)
@@ -58,7 +61,8 @@ class EntryOutcome:
     """The result of running one suite entry.
 
     `problems` lists deviations from the expected result, and `differences` lists deviations from the baseline. `counts`
-    is None unless the entry ran a plain check without an `error`.
+    is None unless the entry ran a plain check without an `error`. `upgrade_note` names the corrections of Quorate that
+    may explain the differences.
     """
 
     entry: SuiteEntry
@@ -72,6 +76,7 @@ class EntryOutcome:
     differences: tuple[str, ...] = ()
     properties: tuple[PropertyResult, ...] = ()
     is_interrupted: bool = False
+    upgrade_note: str | None = None
 
     @property
     def is_as_expected(self) -> bool:
@@ -175,7 +180,7 @@ def _run_check(
         result = with_vacuity(
             result, vacuous_invariants(build, highlighted, suggest=False, interrupted=interrupted or (lambda: False))
         )
-    return _build_outcome(entry, result, baseline_counts(result))
+    return _build_outcome(entry, result, replace(baseline_counts(result), corrections=correction_names(build.model)))
 
 
 def _run_proof(

@@ -1,0 +1,72 @@
+"""The wrong results that Quorate has corrected, and that stored searches and baselines may still contain.
+
+A stored file lists the corrections that applied to its model when it was written. If the model now has more, the file
+is older than those corrections, and a message about the file names them instead of blaming an edit.
+
+Add a row to `CORRECTIONS` when a change to Quorate alters the states, the properties or the resume key of a model.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import dataclass
+
+from quorate.data.errors import join_names
+from quorate.language.declarations import Declaration
+from quorate.language.model import Model
+from quorate.language.timers import Timer, nested_declarations
+
+
+@dataclass(frozen=True)
+class Correction:
+    """A change to Quorate that can alter the results of the models for which `affects` is true."""
+
+    name: str
+    """The identifier in stored files, which must never change."""
+    after: str
+    """The last version that gave the wrong result."""
+    subject: str
+    """A phrase that completes "Quorate corrected ..."."""
+    affects: Callable[[Model], bool]
+    forces_restart: bool
+    """True if an older search must not resume. If False, it resumes unless its resume key differs."""
+
+
+def _has_transactions(model: Model) -> bool:
+    return model._has_database
+
+
+def _is_zookeeper_watches(model: Model) -> bool:
+    return any(base.__module__ == "quorate_models.zookeeper_watches" for base in type(model).__mro__)
+
+
+def _has_timers_and_crashes(model: Model) -> bool:
+    has_crashes = model._failing is not None and "crash" in model.fault_actions.values()
+    return has_crashes and any(map(_contains_timer, model._declared.values()))
+
+
+def _contains_timer(declared: Declaration) -> bool:
+    return isinstance(declared, Timer) or any(map(_contains_timer, nested_declarations(declared)))
+
+
+CORRECTIONS = (
+    Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
+    Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
+    Correction("crashed-timers", "1.0.0", "the timers of crashed nodes", _has_timers_and_crashes, forces_restart=True),
+)
+
+
+def correction_names(model: Model) -> tuple[str, ...]:
+    """Return the names of the corrections that affect a model, which a stored file of this model records."""
+    return tuple(correction.name for correction in CORRECTIONS if correction.affects(model))
+
+
+def missing_corrections(current: Collection[str], recorded: Collection[str]) -> list[Correction]:
+    """Return the corrections among a model's `current` ones that a stored file has not `recorded`."""
+    return [correction for correction in CORRECTIONS if correction.name in current and correction.name not in recorded]
+
+
+def describe_corrections(corrections: Iterable[Correction]) -> str:
+    """Return a clause such as "Quorate corrected the transaction rules after version 0.1.0"."""
+    phrases = [f"{correction.subject} after version {correction.after}" for correction in corrections]
+    return f"Quorate corrected {join_names(phrases)}"

@@ -1,0 +1,153 @@
+"""The searches that each release stored for its shipped models still resume, unless a listed correction prevents it.
+
+`shipped_searches.py` records a release. A failure here means that a change to a model, a template, the fingerprints or
+the compiler makes users restart their searches. If that is intended, add a row to `quorate.analyses.corrections`, and
+list the searches in `REFUSED`. Regression: adding `@milestone` to Raft and Paxos made their searches count as edited.
+"""
+
+import fnmatch
+import functools
+import json
+import runpy
+import tarfile
+from pathlib import Path
+
+import pytest
+
+import quorate
+from quorate.analyses.disk_search.checkpoint import CheckpointCodec
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.codegen.coverage import plan_coverage
+from quorate.compiler.compile import compile_model
+from quorate.data.errors import QuorateError
+from quorate.language.generated_steps import with_lock_cycle_check
+
+HERE = Path(__file__).parent
+RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
+RELEASES = sorted(path.parent.name for path in HERE.glob(f"*/{RECORDER['ARCHIVE']}"))
+
+TRANSACTIONS = "corrected the transaction rules"
+TIMERS = "corrected the timers of crashed nodes"
+WATCHES = "corrected the model zookeeper-watches"
+REWRITTEN = "changed generated code and shipped models"
+REFUSED = {
+    "b837b05": {
+        "lock-server*": REWRITTEN,
+        "raft": REWRITTEN,
+        "raft.RetriesNoMore": None,
+        "raft.StandsUnasked": None,
+        "raft.*": REWRITTEN,
+        "raft-disks": REWRITTEN,
+        "raft-membership": REWRITTEN,
+        "raft-reads": REWRITTEN,
+        "zookeeper-watches.*": WATCHES,
+    },
+    "86bd0b6": {
+        "heartbeats+crash": TIMERS,
+        "idempotency-key*": TRANSACTIONS,
+        "lease*": TRANSACTIONS,
+        "optimistic-versions*": TRANSACTIONS,
+        "outbox*": TRANSACTIONS,
+        "zookeeper-watches.*": WATCHES,
+    },
+    "78f4786d": {"heartbeats+crash": TIMERS},
+}
+"""For each release, patterns of the searches that must not resume, with a part of the message that explains why.
+The first matching pattern counts."""
+
+
+def unpack(release, target, pattern="*"):
+    """Extract the matching searches of a release, and return their folders."""
+    with tarfile.open(HERE / release / RECORDER["ARCHIVE"]) as archive:
+        for member in archive:
+            path = target / member.name
+            if fnmatch.fnmatchcase(path.parent.name, pattern):
+                path.parent.mkdir(exist_ok=True)
+                path.write_bytes(archive.extractfile(member).read())
+    folders = sorted(target.iterdir())
+    assert folders
+    return folders
+
+
+def expected_refusal(release, search):
+    patterns = REFUSED.get(release, {}).items()
+    return next((reason for pattern, reason in patterns if fnmatch.fnmatchcase(search, pattern)), None)
+
+
+def stored_request(folder):
+    """Return the property names and the options of a stored search. Format 1 has no fingerprints beside the names."""
+    metadata = json.loads((folder / "search.json").read_text())
+    names = [entry if isinstance(entry, str) else entry[0] for entry in metadata["properties"]]
+    return names, metadata["options"]
+
+
+@pytest.fixture(scope="module")
+def prepare():
+    """A function that returns the key factory and the codec of a search. All releases share its results."""
+
+    @functools.cache
+    def compile_search(search, names, deadlock):
+        model = RECORDER["load_model"](search)
+        chosen = tuple(prop for prop in model.model_properties() if prop.name in names)
+        chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
+        system = compile_model(model, chosen)
+        options = {"deadlock": deadlock, "keep_going": False, "symmetry": False}
+        make_key = functools.cache(functools.partial(compute_resume_key, model, system, chosen, options))
+        return make_key, CheckpointCodec(system, plan_coverage(system))
+
+    return compile_search
+
+
+def refusal(folder, prepare):
+    """Open a search as `--resume` does, but without generating machine code. Return the error message, if any."""
+    names, options = stored_request(folder)
+    make_key, codec = prepare(folder.name, frozenset(names), options["deadlock"])
+    try:
+        with SearchDirectory(folder, make_key, codec, resume=True) as directory:
+            assert directory.load_checkpoint() is not None
+    except QuorateError as error:
+        return error.message
+    return None
+
+
+def unexpected_results(release, folders, prepare):
+    unexpected = {}
+    for folder in folders:
+        expected = expected_refusal(release, folder.name)
+        message = refusal(folder, prepare)
+        if expected is None and message is not None:
+            unexpected[folder.name] = message
+        elif expected is not None and expected not in (message or ""):
+            unexpected[folder.name] = message or "resumes"
+    return unexpected
+
+
+def test_every_release_with_disk_search_is_recorded():
+    projects = {path.parent.name for path in HERE.glob("*/answers.json")}
+    assert set(RELEASES) == projects - {"8754821"}
+
+
+@pytest.mark.parametrize("release", ["86bd0b6", "78f4786d"])
+def test_stored_paxos_search_opens(release, tmp_path, prepare):
+    assert unexpected_results(release, unpack(release, tmp_path, "paxos"), prepare) == {}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", RELEASES)
+def test_stored_searches_of_all_shipped_models_open(release, tmp_path, prepare):
+    assert unexpected_results(release, unpack(release, tmp_path), prepare) == {}
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("release", RELEASES)
+def test_stored_searches_of_all_shipped_models_continue_like_fresh_ones(release, tmp_path):
+    for folder in unpack(release, tmp_path):
+        if expected_refusal(release, folder.name) is None:
+            names, options = stored_request(folder)
+            model = RECORDER["load_model"](folder.name)
+            check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
+            resumed = check(store=folder, resume=True)
+            fresh = check()
+            assert resumed.verdict.name == fresh.verdict.name, folder.name
+            assert resumed.verdict.name == "violated" or resumed.levels == fresh.levels, folder.name
