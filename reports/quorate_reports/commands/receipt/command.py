@@ -33,6 +33,7 @@ from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.prove.command import free_parameters
+from quorate_reports.commands.receipt.format_1 import is_format_1, to_format_1
 from quorate_reports.commands.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
 from quorate_reports.commands.receipt.verify import (
@@ -118,12 +119,14 @@ class ReceiptCommand:
         return int(receipt.exit_code)
 
     def _rebuild_receipt(self, saved: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Rerun the command stored in a saved receipt, and return the new receipt as JSON data."""
+        """Rerun the command stored in a saved receipt, and return the new receipt as JSON data of the same format."""
         options = parse_options(ReceiptOptions, "receipt", stored_arguments(saved))
         if options.model is None:
             raise UsageError("the command in the receipt names no model", hint="create the receipt again")
         reject_outside_paths([split_spec(options.model)[0], *options.code])
-        return receipt_to_data(self._build_receipt(options), saved["reproduce"])
+        receipt = self._build_receipt(options)
+        data = receipt_to_data(receipt, saved["reproduce"])
+        return to_format_1(receipt, data) if is_format_1(saved) else data
 
     def _build_receipt(self, options: ReceiptOptions) -> Receipt:
         assert options.model is not None

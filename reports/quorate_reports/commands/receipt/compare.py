@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from quorate_reports.commands.receipt.format_1 import is_format_1
+
 FORMAT_VERSION = 2
-"""The format of saved receipts. Raise it when the method or the wording of a claim changes."""
-KEYS_SINCE_FORMAT_2 = {"format", "digest_method"}
-"""Format 1 has no number, so a receipt counts as format 1 only if it has none of these keys."""
+"""The format of saved receipts. If a claim's keys or wording change, raise it and add a module like `format_1`."""
 CLAIM_LABELS = {
     "format": "format number",
     "clean": "overall result",
@@ -31,52 +31,36 @@ CLAIM_LABELS = {
     "exit_code": "exit code",
 }
 CHANGED_SINCE_FORMAT_1 = {
-    *("clean", "doubts", "exit_code", "teeth", "not_said", "files", "code.files", "design.proof_assumptions"),
+    *("clean", "doubts", "exit_code", "teeth", "not_said", "files", "design.proof_assumptions"),
     *("design.proved_for_any", "rows", "rows.design", "rows.teeth", "rows.code"),
 }
-"""The claims that format 1 computed or worded differently."""
+"""The claims that format 1 computed differently."""
 MAX_VALUE_LENGTH = 200
 
 
 @dataclass(frozen=True)
 class ReceiptVerification:
-    """The claims of a receipt that are `wrong`, and those that are `outdated` because their method has changed.
-    `overstates` is True if an outdated claim is more favorable than its recomputed value."""
+    """The unconfirmed claims of a receipt. They are `outdated` if their method has changed, and otherwise `wrong`."""
 
     wrong: tuple[str, ...] = ()
     outdated: tuple[str, ...] = ()
-    overstates: bool = False
 
     @property
     def passes(self) -> bool:
-        return not self.wrong and not self.overstates
+        return not self.wrong and not self.outdated
 
 
 def compare_receipts(saved: Mapping[str, Any], current: Mapping[str, Any]) -> ReceiptVerification:
-    """Compare every key of two receipts, including unknown keys. The caller has compared the file digests."""
-    is_old = not KEYS_SINCE_FORMAT_2 & saved.keys()
-    claimed, recomputed = dict(_claims(saved)), dict(_claims(current))
-    wrong, outdated = list[str](), list[str]()
+    """Compare every key of two receipts of one format, including unknown keys. The caller has compared the digests."""
+    claimed = dict(_claims(saved))
+    recomputed = dict(_claims(current))
+    wrong: list[str] = []
+    outdated: list[str] = []
     for key in recomputed | claimed:
-        if _canonical(claimed, key) == _canonical(recomputed, key) or (is_old and key in KEYS_SINCE_FORMAT_2):
-            continue
-        is_outdated = is_old and key in CHANGED_SINCE_FORMAT_1 and _is_possible_in_format_1(key, saved, current)
-        if key in claimed or not is_outdated:
+        if _canonical(claimed, key) != _canonical(recomputed, key):
+            is_outdated = is_format_1(saved) and key in CHANGED_SINCE_FORMAT_1
             (outdated if is_outdated else wrong).append(_describe(key, claimed, recomputed))
-    return ReceiptVerification(tuple(wrong), tuple(outdated), is_old and _overstates(saved, current))
-
-
-def _is_possible_in_format_1(key: str, saved: Mapping[str, Any], current: Mapping[str, Any]) -> bool:
-    """Return False for a differing claim that the change of method does not explain."""
-    if key == "files":
-        covered, needed = (set(dict(_claims(receipt))[key]) for receipt in (saved, current))
-        return bool(current["code"] and covered) and covered <= needed
-    if key == "design.proved_for_any":
-        # A finding skips the proof, so the scope changes with the findings.
-        return bool(current["doubts"]) or saved["design"].get("proved_for_any") == []
-    if key == "rows":
-        return len({str(row.get("topic")) for row in saved["rows"]}) == len(saved["rows"])
-    return key != "rows.code" or bool(current["code"])
+    return ReceiptVerification(tuple(wrong), tuple(outdated))
 
 
 def _claims(receipt: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
@@ -102,26 +86,6 @@ def _claims(receipt: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
 def _canonical(claims: Mapping[str, Any], key: str) -> str | None:
     """Serialize a claim, so that `true` differs from 1 and an absent claim from null."""
     return json.dumps(claims[key], sort_keys=True) if key in claims else None
-
-
-def _overstates(saved: Mapping[str, Any], current: Mapping[str, Any]) -> bool:
-    """Return whether a receipt hides that there are findings or caveats, or has a higher mutation score."""
-    shows_failure = not saved["clean"] and saved["doubts"] and saved["exit_code"] != 0
-    return bool(
-        (current["doubts"] and not shows_failure)
-        or (current["not_said"] and not saved["not_said"])
-        or (current["teeth"] and _mutation_score(saved) > _mutation_score(current))
-    )
-
-
-def _mutation_score(receipt: Mapping[str, Any]) -> float:
-    match receipt["teeth"]:
-        case None:
-            return 0
-        case {"noticed": int(killed), "tried": int(tried)} if 0 <= killed <= tried:
-            return killed / max(tried, 1)
-        case _:
-            return float("inf")
 
 
 def _describe(key: str, claimed: Mapping[str, Any], recomputed: Mapping[str, Any]) -> str:

@@ -105,13 +105,20 @@ def _summarize_mutation(stats: MutationSummary) -> str:
     return score if stats.survivor is None else f"{score}; first survivor: {describe_mutant(stats.survivor.mutant)}"
 
 
+def action_coverage(tests: Sequence[ConformanceEvidence]) -> tuple[set[str], set[str], set[str]]:
+    """Return the actions that the monitored tests exercised, the other hidden ones, and the other unobserved ones."""
+    monitored = [test for test in tests if test.runs]
+    seen = {action for test in monitored for action, _ in test.callers}
+    hidden = {action for test in monitored for action in test.hidden} - seen
+    unobserved = {action for test in monitored for action in test.unseen} - seen
+    return seen, hidden, unobserved
+
+
 def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
     monitored = [test for test in tests if test.runs]
     if not monitored:
         return ""
-    seen = {action for test in monitored for action, _ in test.callers}
-    hidden = {action for test in monitored for action in test.hidden} - seen
-    unobserved = {action for test in monitored for action in test.unseen} - seen
+    seen, hidden, unobserved = action_coverage(monitored)
     coverage = f"{len(seen)} of {len(seen) + len(unobserved)} actions were exercised"
     if not unobserved:
         coverage = f"all {len(seen)} actions were exercised" if len(seen) > 1 else "the only action was exercised"

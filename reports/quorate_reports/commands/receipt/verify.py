@@ -109,10 +109,9 @@ def write_verdict(
 def _write_text(page: TextPage, name: str, saved: Mapping[str, Any], result: ReceiptVerification) -> None:
     if result.wrong:
         page.line(("✗ ", BAD), f"{name} is not valid", hang=2)
-    elif result.overstates:
-        page.line(("✗ ", BAD), f"{name} is outdated, and claims more than the current methods confirm", hang=2)
     elif result.outdated:
-        page.line(f"{name} is outdated: its files, verdict and state count are confirmed, but not the claims below")
+        confirmed = "its files, verdict and state count are confirmed, but not the claims below"
+        page.line(("✗ ", BAD), f"{name} is outdated: {confirmed}", hang=2)
     else:
         status = "no findings" if saved["clean"] else pluralize(len(saved["doubts"]), "finding")
         page.line(("✓ ", GOOD), f"{name} is still valid for {printable(saved['model'])}: {status}", hang=2)

@@ -52,37 +52,36 @@ def test_every_edit_is_wrong():
     assert compare_receipts(receipt | {"design": OLD["design"] | {"states": 9}, "design.states": 3}, receipt).wrong
 
 
-@pytest.mark.parametrize("removed", [{"format"}, {"digest_method"}, {"format", "digest_method"}])
-@pytest.mark.parametrize(
-    "edit",
-    [
-        {"teeth": {"noticed": 4, "tried": 4, "missed": None}},
-        {"rows": [*OLD["rows"], {"topic": "code", "good": True, "says": "1,000 schedules"}]},
-        {"not_said": []},
-        {"design": OLD["design"] | {"proved_for_any": ["Client", "Server"]}},
-        {"code": [TEST]},
-        {"files": {}},
-    ],
-)
-def test_removing_format_number_does_not_hide_edit(removed, edit):
-    forged = {key: value for key, value in (NEW | edit).items() if key not in removed}
-    assert not compare_receipts(forged, NEW).passes
+@pytest.mark.parametrize("removed", ["format", "digest_method"])
+def test_receipt_that_lacks_one_key_of_format_2_is_wrong(removed):
+    assert compare_receipts({key: value for key, value in NEW.items() if key != removed}, NEW).wrong
+
+
+def test_no_edit_to_an_old_receipt_is_confirmed():
+    """Regression: an understated score or a rewritten row was reported as outdated, with exit code 0."""
+    assert compare_receipts(OLD, OLD).passes
+    for key in OLD.keys() - {"files"}:
+        for value in edits(OLD[key]):
+            assert not compare_receipts(OLD | {key: value}, OLD).passes, (key, value)
 
 
 def test_old_receipt_without_new_finding_is_outdated_and_fails():
     skipped = {"teeth": None, "design": OLD["design"] | {"proved_for_any": []}}
-    result = compare_receipts(OLD, NEW | skipped | {"clean": False, "doubts": [FINDING], "exit_code": 10})
+    result = compare_receipts(OLD, OLD | skipped | {"clean": False, "doubts": [FINDING], "exit_code": 10})
     assert not result.wrong
     assert not result.passes
     assert any(FINDING["says"] in claim for claim in result.outdated)
 
 
 @pytest.mark.slow
-def test_old_receipt_is_outdated_not_wrong(quorate, lock):
-    outcome = quorate("receipt", "--verify", RELEASED / "saved/receipt.json")
+def test_old_receipt_is_confirmed_despite_its_wording(quorate, lock):
+    outcome = quorate("receipt", "--verify", RELEASED / "saved/receipt.json", "--format", "json")
     assert outcome.code == Exit.HOLDS
-    assert "outdated mutation row" in outcome.out
-    assert "still valid" not in outcome.out
+    assert json.loads(outcome.out)["outdated"] == []
+    Path("edited.json").write_text(json.dumps(OLD | {"not_said": OLD["not_said"][1:]}))
+    outcome = quorate("receipt", "--verify", "edited.json")
+    assert outcome.code == Exit.VACUOUS
+    assert "somebody crashes" in " ".join(outcome.out.split())
 
 
 @pytest.mark.slow
