@@ -62,7 +62,7 @@ runs:
 
         for trace in quorate-out/*/*.trace.json quorate-out/*.trace.json; do
           if [ -f "$trace" ] && diagram=$(quorate show "$trace" --format mermaid); then
-            printf '**%s**\n\n```mermaid\n%s\n```\n' "$(basename "$trace" .trace.json)" "$diagram" > "$section"
+            printf '**`%s`**\n\n```mermaid\n%s\n```\n' "$(basename "$trace" .trace.json)" "$diagram" > "$section"
             add_section
           fi
         done

@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from io import BytesIO
 from pathlib import Path
 
+from quorate.language.source.parse_cache import source_lines
+
 
 @dataclass(frozen=True)
 class TextEdit:
@@ -81,7 +83,8 @@ class FileText:
 
 def diff_hunks(before: str, after: str) -> list[tuple[list[str], list[str]]]:
     """Return (removed lines, added lines) for each region in which two texts differ."""
-    old, new = before.splitlines(), after.splitlines()
+    old = [line.rstrip("\r\n") for line in source_lines(before)]
+    new = [line.rstrip("\r\n") for line in source_lines(after)]
     opcodes = difflib.SequenceMatcher(None, old, new).get_opcodes()
     return [(old[a:b], new[c:d]) for kind, a, b, c, d in opcodes if kind != "equal"]
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import functools
+import io
 import linecache
 import types
 from typing import Any
@@ -38,9 +39,14 @@ def calls_super(function: Any) -> bool:
     return "super" in referenced_names(function.__code__)
 
 
+def source_lines(source: str) -> list[str]:
+    """Split source into lines as Python numbers them. `str.splitlines` would also split at a form feed or U+2028."""
+    return io.StringIO(source, newline="").readlines()
+
+
 def register_source(source: str, filename: str) -> None:
     """Store source in `linecache` under `filename`, where the compiler and error messages look it up."""
-    linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)
+    linecache.cache[filename] = (len(source), None, source_lines(source), filename)
 
 
 def exec_source(source: str, filename: str, scope: dict[str, Any]) -> dict[str, Any]:

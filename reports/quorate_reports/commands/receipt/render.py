@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -12,14 +11,13 @@ from quorate.data.reasons import receipt_caveats, receipt_findings
 from quorate.host.files import relative_path
 from quorate_reports.commands.receipt.compare import FORMAT_VERSION
 from quorate_reports.commands.receipt.rows import ReceiptRow, receipt_rows, topic_of_finding
+from quorate_reports.formats.markdown import code_span, escape_markdown
 from quorate_reports.formats.proof_json import assumptions_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import format_parameters, printable
 
 CAVEATS_LABEL = "not checked"
 LABEL_WIDTH = len(CAVEATS_LABEL) + 2
-MARKDOWN_SYNTAX = re.compile(r"[\\`*\[\]<>|~&$]|(?<![^\W_])_|_(?![^\W_])")
-"""The characters that can start inline markup. An underscore between letters or digits cannot."""
 
 
 def write_receipt(page: TextPage, receipt: Receipt) -> None:
@@ -38,34 +36,23 @@ def write_receipt(page: TextPage, receipt: Receipt) -> None:
 
 
 def receipt_to_markdown(receipt: Receipt, reproduce: str) -> str:
-    params = _escape(format_parameters(receipt.parameters))
+    params = escape_markdown(format_parameters(receipt.parameters))
     lines = [
-        f"**{'✓' if receipt.is_clean else '✗'} {_code_span(receipt.spec)}**{f' with {params}' if params else ''}",
+        f"**{'✓' if receipt.is_clean else '✗'} {code_span(receipt.spec)}**{f' with {params}' if params else ''}",
         "",
     ]
     lines += ["| | | |", "|---|---|---|"]
     for row in receipt_rows(receipt):
         lines.append(f"| {'✓' if row.is_clean else '✗'} | {row.label} | {_format_cell(row)} |")
-    caveats = "<br>".join(_escape(receipt_caveats.describe_caveat(caveat)) for caveat in receipt.caveats)
+    caveats = "<br>".join(escape_markdown(receipt_caveats.describe_caveat(caveat)) for caveat in receipt.caveats)
     lines += [f"| | {CAVEATS_LABEL} | {caveats} |"] if caveats else []
-    files = [f"`{digest[:12]}` {_code_span(name)}" for name, digest in receipt.files.items()]
-    return "\n".join([*lines, "", f"Valid for {', '.join(files)}. Reproduce: {_code_span(reproduce)}"])
+    files = [f"`{digest[:12]}` {code_span(name)}" for name, digest in receipt.files.items()]
+    return "\n".join([*lines, "", f"Valid for {', '.join(files)}. Reproduce: {code_span(reproduce)}"])
 
 
 def _format_cell(row: ReceiptRow) -> str:
-    findings = [f"**{_escape(text)}**" for text in row.findings]
-    return "<br>".join([*filter(None, [_escape(row.summary)]), *findings, *map(_escape, row.hints)])
-
-
-def _escape(text: str) -> str:
-    return MARKDOWN_SYNTAX.sub(r"\\\g<0>", printable(text))
-
-
-def _code_span(text: str) -> str:
-    """Return a Markdown code span whose delimiter is longer than any run of backticks in `text`."""
-    fence = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
-    padding = " " if "`" in text else ""
-    return f"{fence}{padding}{printable(text)}{padding}{fence}"
+    findings = [f"**{escape_markdown(text)}**" for text in row.findings]
+    return "<br>".join([*filter(None, [escape_markdown(row.summary)]), *findings, *map(escape_markdown, row.hints)])
 
 
 def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:

@@ -231,7 +231,7 @@ def read_toml(path: Path) -> dict[str, Any]:
 def _non_ascii_hint(error: tomllib.TOMLDecodeError, source: str) -> str | None:
     """Return a hint if the offending line contains lookalike characters or other non-ASCII text."""
     match = re.search(r"at line ([0-9]+)", str(error))
-    line = "" if match is None else source.splitlines()[int(match[1]) - 1].strip()
+    line = "" if match is None else source.split("\n")[int(match[1]) - 1].strip()
     lookalike = next(filter(None, map(ascii_hint, line)), None)
     if lookalike is not None:
         return f"{lookalike}: {line}"

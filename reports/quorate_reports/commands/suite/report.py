@@ -15,6 +15,7 @@ from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.baseline import COUNT_FIELDS
 from quorate_reports.commands.suite.runner import EntryOutcome
 from quorate_reports.formats.github import annotation
+from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
 from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration, pluralize
@@ -152,23 +153,19 @@ def format_markdown(report: SuiteReport) -> str:
     rows = [
         (
             "✓" if outcome.is_as_expected else "✗",
-            f"`{outcome.entry.name}`",
+            code_cell(outcome.entry.name),
             outcome.verdict,
             "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
             format_duration(outcome.seconds),
-            "<br>".join(list_findings(outcome)),
+            "<br>".join(map(escape_markdown, list_findings(outcome))),
         )
         for outcome in ordered
     ]
-    rows += [("✗", f"`{name}`", "stale", "", "", _stale_message(name)) for name in report.stale]
+    rows += [("✗", code_cell(name), "stale", "", "", escape_markdown(_stale_message(name))) for name in report.stale]
     lines = [f"**{format_summary(report)}**", ""]
     lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
-    lines += ["| " + " | ".join(_escape_cell(cell) for cell in row) + " |" for row in rows]
-    return "\n".join([*lines, "", f"`{report.reproduce}`"])
-
-
-def _escape_cell(text: str) -> str:
-    return printable(text).replace("|", "\\|")
+    lines += ["| " + " | ".join(row) + " |" for row in rows]
+    return "\n".join([*lines, "", code_span(report.reproduce)])
 
 
 def format_summary(report: SuiteReport) -> str:

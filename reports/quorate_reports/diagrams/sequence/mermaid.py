@@ -20,6 +20,10 @@ ARROW_SYNTAX = {
 REMARKS = {"again": "again", "kept": "requeued", "read": "read", "lost": "lost", "in flight": "still in flight"}
 SAFE_PUNCTUATION = " .,_()=[]{}:/+-!?*'"
 """The non-alphanumeric ASCII characters that have no special meaning in Mermaid text."""
+ENTITY_MARKERS = "\N{LATIN SMALL LIGATURE FL}\N{PILCROW SIGN}"
+"""The characters with which Mermaid marks a character code while it parses."""
+KEYWORDS = re.compile(r"(?i:\bend\b)|style|classDef")
+"""`end` would close a block. After the other two, Mermaid drops the `;` of a line's last character code."""
 MAX_TEXT_SIZE = 50_000
 """Mermaid's default `maxTextSize`, which GitHub also uses. Longer sources are not rendered."""
 UNKNOWN_SENDER = "outside"
@@ -41,11 +45,16 @@ def sequence_to_mermaid(diagram: SequenceDiagram) -> str:
 
 def escape_mermaid(text: str) -> str:
     """Replace everything that Mermaid or HTML could interpret with character codes."""
-    escaped = "".join(c if c.isalnum() or c in SAFE_PUNCTUATION or ord(c) > 127 else f"#{ord(c)};" for c in text)
+    escaped = "".join(character if _is_safe(character) else f"#{ord(character)};" for character in text)
     # Mermaid treats a leading `wrap:` or `nowrap:` as a directive.
     escaped = re.sub(r"(?i)(wrap):", r"\1#58;", escaped)
-    # The word `end` would close a block.
-    return re.sub(r"(?i)\bend\b", lambda match: f"#{ord(match[0][0])};{match[0][1:]}", escaped)
+    return KEYWORDS.sub(lambda match: f"#{ord(match[0][0])};{match[0][1:]}", escaped)
+
+
+def _is_safe(character: str) -> bool:
+    if character.isascii():
+        return character.isalnum() or character in SAFE_PUNCTUATION
+    return character.isprintable() and character not in ENTITY_MARKERS
 
 
 class _MermaidWriter:

@@ -78,7 +78,7 @@ def graph_to_dot(graph: StateGraph, *, headline: str = "") -> str:
 def _title_table(drawing: GraphDrawing, headline: str) -> str:
     """Return an HTML-like table with the title, the remarks and a legend of the styles in use."""
     cells = "".join(
-        f'{_legend_swatch(style)}<TD ALIGN="LEFT">{escape_html(LEGEND[style])}  </TD>'
+        f'{_legend_swatch(style)}<TD ALIGN="LEFT">{_escape_html_label(LEGEND[style])}  </TD>'
         for style in drawing.legend_styles
     )
     lines = [drawing.title, *drawing.remarks] if headline else drawing.remarks
@@ -95,7 +95,7 @@ def _title_table(drawing: GraphDrawing, headline: str) -> str:
 
 
 def _wrap_html(text: str, width: int) -> str:
-    return "<BR/>".join(map(escape_html, textwrap.wrap(text, width, break_on_hyphens=False)))
+    return "<BR/>".join(map(_escape_html_label, textwrap.wrap(text, width, break_on_hyphens=False)))
 
 
 def _legend_swatch(style: GraphStyle) -> str:
@@ -107,8 +107,8 @@ def _legend_swatch(style: GraphStyle) -> str:
 
 def _node_statement(node: DrawnNode, path_width: int | None) -> str:
     border, fill = STYLE_COLORS[node.style]
-    violated = "".join(f'   <FONT COLOR="{LIGHT.bad}">{escape_html(text)}</FONT>' for text in node.violates)
-    title = f'<FONT FACE="{SANS_FACE}"><B>{escape_html(node.title)}{violated}</B></FONT>'
+    violated = "".join(f'   <FONT COLOR="{LIGHT.bad}">{_escape_html_label(text)}</FONT>' for text in node.violates)
+    title = f'<FONT FACE="{SANS_FACE}"><B>{_escape_html_label(node.title)}{violated}</B></FONT>'
     cell = 'TD ALIGN="LEFT"' if path_width is None else f'TD ALIGN="LEFT" WIDTH="{path_width}"'
     rows = f'<TR><{cell} BGCOLOR="{fill}">{title}</TD></TR>' if node.title or violated else ""
     if node.lines:
@@ -124,12 +124,12 @@ def _node_statement(node: DrawnNode, path_width: int | None) -> str:
         attrs += ["group=path", "margin=0.02"]
     if node.style == "fault" or node.has_hidden_steps:
         attrs.append("style=dashed")
-    return f"  {node.id} [label=<{label}>, {', '.join(attrs)}, tooltip={_quote_dot(node.tooltip)}]"
+    return f"  {node.id} [label=<{label}>, {', '.join(attrs)}, tooltip={_quote_tooltip(node.tooltip)}]"
 
 
 def _side_branch_statement(node: DrawnNode) -> str:
     """Return a dashed arrow from `node` to a note beside it that counts the steps that are not drawn."""
-    total, *actions = map(escape_html, node.omitted_steps)
+    total, *actions = map(_escape_html_label, node.omitted_steps)
     text = "".join(f'{line}<BR ALIGN="LEFT"/>' for line in (f"<B>{total}</B>", *actions))
     style = f'shape=plaintext, margin=0.04, fontsize=10, fontcolor="{LIGHT.soft}"'
     note = f"{node.id}_others"
@@ -151,7 +151,7 @@ def _edge_statement(edge: DrawnEdge, *, is_path: bool) -> str:
         attrs += [f'color="{border}"', f'fontcolor="{border}"', "penwidth=2"]
     if edge.style == "fault" or edge.lines == (STUTTER_LABEL,):
         attrs.append("style=dashed")
-    tooltip = _quote_dot(edge.tooltip)
+    tooltip = _quote_tooltip(edge.tooltip)
     attr_list = ", ".join([f"label={label}", *attrs, f"tooltip={tooltip}", f"labeltooltip={tooltip}"])
     return f"  {tail} -> {head} [{attr_list}]"
 
@@ -159,8 +159,15 @@ def _edge_statement(edge: DrawnEdge, *, is_path: bool) -> str:
 def _html_line(text: str, is_changed: bool) -> str:
     # Ordinary leading spaces would be stripped.
     spaces = len(text) - len(text.lstrip(" "))
-    html = "&#160;" * spaces + escape_html(text[spaces:])
+    html = "&#160;" * spaces + _escape_html_label(text[spaces:])
     return f"<B>{html}</B>" if is_changed else html
+
+
+def _escape_html_label(text: str) -> str:
+    # Graphviz expands escapes such as \N, the node's name, in HTML-like labels too.
+    escaped = escape_html(text).replace("\\", "\\\\")
+    # It rejects a label in which a text consists of closing brackets.
+    return escaped if escaped.strip("]") else escaped.replace("]", "&#93;")
 
 
 def _escape_dot(text: str) -> str:
@@ -168,6 +175,6 @@ def _escape_dot(text: str) -> str:
     return escape_html(text, quote=False).replace("\\", "\\\\").replace('"', '\\"')
 
 
-def _quote_dot(text: str) -> str:
-    """Return `text` as a DOT string literal."""
-    return '"' + _escape_dot(text).replace("\n", "\\n") + '"'
+def _quote_tooltip(text: str) -> str:
+    """Return `text` as a DOT string literal. Graphviz processes the backslashes of a tooltip twice."""
+    return '"' + _escape_dot(text.replace("\\", "\\\\")).replace("\n", "\\n") + '"'

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 
 from quorate.data.errors import UsageError
+from quorate_reports.diagrams.png import require_png_size
 
 
 def has_graphviz() -> bool:
@@ -12,12 +13,14 @@ def has_graphviz() -> bool:
 
 
 def render_dot(dot: str, file_type: str) -> bytes:
-    """Render DOT source as "svg" or "png". Raise UsageError if Graphviz is missing or fails."""
+    """Render DOT source as "svg" or "png". Raise UsageError if Graphviz is missing or fails, or a PNG is too large."""
     if not has_graphviz():
         raise UsageError(
             f"rendering a graph as {file_type.upper()} needs the Graphviz program `dot`, which was not found",
             hint="install graphviz (apt-get install graphviz), or use --format dot, json or graphml",
         )
+    if file_type == "png":
+        require_png_size(render_dot(dot, "svg").decode(errors="replace"))
     import graphviz
 
     try:
