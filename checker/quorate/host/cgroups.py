@@ -6,11 +6,18 @@ The limits of a process's cgroup and of all its ancestors apply. `/proc/self/cgr
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path("/")
+_MEMBERSHIP = re.compile(r"\d+:(?P<controllers>[^:]*):(?P<path>.*)")
+_CGROUP_MOUNT = re.compile(
+    r"(?:[^ ]+ ){3}(?P<root>[^ ]+) (?P<point>[^ ]+) .* - (?P<type>cgroup2?) [^ ]* (?P<options>[^ ]*)"
+)
+"""A line of the mount table that describes a cgroup file system. The source, after the type, may be empty."""
 
 
 @dataclass(frozen=True)
@@ -44,34 +51,37 @@ def free_memory() -> int | None:
         for files in (CGROUP_V1, CGROUP_V2):
             match [*_read_numbers(folder / files.limit), *_read_numbers(folder / files.usage)]:
                 case [limit, usage]:
-                    stats = (line.split() for line in _read_lines(folder / "memory.stat"))
-                    cache = sum(int(value) for name, value in stats if name == files.cache_key)
+                    stats = (line.partition(" ") for line in _read_lines(folder / "memory.stat"))
+                    cache = sum(int(value) for name, _, value in stats if name == files.cache_key and value.isdecimal())
                     headroom.append(max(0, limit - usage + cache))
     return min(headroom, default=None)
 
 
 def _cgroup_dirs(controller: str) -> Iterator[Path]:
-    """Yield the directories of this process's cgroup and its visible ancestors."""
+    """Yield the directories of this process's cgroup and its visible ancestors. Unexpected lines are ignored."""
     paths: dict[str, str] = {}
-    for line in _read_lines(ROOT / "proc/self/cgroup"):
-        _, controllers, path = line.split(":", 2)
-        paths |= dict.fromkeys(controllers.split(","), path)
-    for line in _read_lines(ROOT / "proc/self/mountinfo"):
-        before, _, after = line.partition(" - ")
-        _, _, _, root, mount_point, *_ = before.split()
-        fs_type, _, options = after.split()[:3]
+    for membership in filter(None, map(_MEMBERSHIP.match, _read_lines(ROOT / "proc/self/cgroup"))):
+        paths |= dict.fromkeys(membership["controllers"].split(","), membership["path"])
+    for entry in filter(None, map(_CGROUP_MOUNT.match, _read_lines(ROOT / "proc/self/mountinfo"))):
         # cgroup v2 has a single unnamed hierarchy for all controllers.
-        name = controller if fs_type == "cgroup" and controller in options.split(",") else ""
-        if (fs_type == "cgroup2" or name) and name in paths:
-            mount = ROOT / mount_point.lstrip("/")
+        name = controller if entry["type"] == "cgroup" and controller in entry["options"].split(",") else ""
+        if (entry["type"] == "cgroup2" or name) and name in paths:
+            mount = ROOT / _unescape(entry["point"]).lstrip("/")
+            root = _unescape(entry["root"])
             relative = Path(paths[name]).relative_to(root) if Path(paths[name]).is_relative_to(root) else Path()
             folder = mount / relative
             yield from (folder, *(parent for parent in folder.parents if parent.is_relative_to(mount)))
 
 
+def _unescape(path: str) -> str:
+    """Decode the octal escapes with which the mount table writes white space and backslashes."""
+    return re.sub(r"\\([0-7]{3})", lambda escape: chr(int(escape[1], 8)), path)
+
+
 def _read_lines(file: Path) -> list[str]:
+    # An unrelated mount point may have any bytes in its name.
     try:
-        return file.read_text(encoding="utf-8").splitlines()
+        return os.fsdecode(file.read_bytes()).split("\n")
     except (OSError, ValueError):
         return []
 

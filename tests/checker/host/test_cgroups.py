@@ -64,6 +64,19 @@ MACHINES = {
         None,
         None,
     ),
+    "odd lines beside the cgroup's": (
+        ["", "unexpected", "0::/"],
+        [
+            "40 24 0:41 / /scratch rw,relatime - tmpfs  rw",
+            "41 24 0:42 / /caf\udce9\x0c\u2028x rw - tmpfs tmpfs rw",
+            "42 24",
+            "",
+            "31 24 0:27 / /sys/fs/cgroup/my\\040groups rw - cgroup2  rw",
+        ],
+        {"my groups": SECOND | {"memory.stat": "one\nthree words here\ninactive_file 8", "cpu.max": "150000 100000"}},
+        1.5,
+        GIGABYTE + 8,
+    ),
     "another system": ([], [], {}, None, None),
 }
 
@@ -75,7 +88,7 @@ def machine(request, tmp_path, monkeypatch):
     (tmp_path / "proc/self").mkdir(parents=True)
     if groups:
         (tmp_path / "proc/self/cgroup").write_text("\n".join(groups) + "\n")
-        (tmp_path / "proc/self/mountinfo").write_text("\n".join(mounts) + "\n")
+        (tmp_path / "proc/self/mountinfo").write_text("\n".join(mounts) + "\n", "utf-8", "surrogateescape")
     for name, files in folders.items():
         folder = tmp_path / "sys/fs/cgroup" / name
         folder.mkdir(parents=True, exist_ok=True)
