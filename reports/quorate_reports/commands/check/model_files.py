@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import importlib
+import re
 import sys
 from collections.abc import Iterator
 from functools import reduce
@@ -13,17 +15,22 @@ from quorate.language.loading.importer import QUORATE_PACKAGES
 from quorate.language.model import Model
 
 MODEL_DECORATORS = {"action", "receive", "invariant"}
+_IMPORT = re.compile(r"^[ \t]*((?:from [\w. ]+ )?import [\w., *]*(?:\([^)]*\))?)", re.MULTILINE)
+_CLASS_HEADER = re.compile(r"^[ \t]*class +(\w+)[^(:\n]*\(([^:]*)", re.MULTILINE)
 
 
 def may_define_model(file: Path) -> bool:
     """Return False if the source shows that a file defines no model at module level. No user code is executed.
 
-    A file that cannot be read or parsed may define one, so loading it reports the error.
+    A file that cannot be read may define one, so loading it reports the error. So may a file with a syntax error, if it
+    imports Quorate or derives a class from a model. Any other file may be written for a newer version of Python.
     """
     statements = _parse_module(file)
     if statements is None:
         return True
     uses_quorate = any(_top_package(node) in QUORATE_PACKAGES for node in statements)
+    if uses_quorate and isinstance(statements, _Outline):
+        return True
     for node in statements:
         match node:
             case ast.ClassDef(bases=[_, *_]):
@@ -36,11 +43,33 @@ def may_define_model(file: Path) -> bool:
 
 
 def _parse_module(file: Path) -> list[ast.AST] | None:
-    """Return the nodes at module level, including those under `if` and `try`, or None for an invalid file."""
+    """Return the nodes at module level, including those under `if` and `try`, or None for an unreadable file."""
     try:
-        return list(_module_level_nodes(ast.parse(file.read_bytes())))
-    except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
+        source = file.read_bytes()
+    except OSError:
         return None
+    try:
+        return list(_module_level_nodes(ast.parse(source)))
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        # With null bytes, the file may be a model that was saved as UTF-16.
+        return None if b"\0" in source else _Outline.recover(source.decode("utf-8-sig", "replace"))
+
+
+class _Outline(list[ast.AST]):
+    """The imports and the class headers of a file that does not parse."""
+
+    @classmethod
+    def recover(cls, source: str) -> _Outline:
+        statements = _IMPORT.findall(source)
+        # A damaged import still shows which package the file uses.
+        statements += [f"import {package}" for package in re.findall(r"(?m)^[ \t]*from +(quorate\w*)", source)]
+        for name, bases in _CLASS_HEADER.findall(source):
+            statements += [f"class {name}({base}): pass" for base in re.findall(r"[\w.]+", bases)]
+        outline = cls()
+        for statement in statements:
+            with contextlib.suppress(SyntaxError):
+                outline += ast.parse(statement).body
+        return outline
 
 
 def _module_level_nodes(parent: ast.AST) -> Iterator[ast.AST]:

@@ -4,14 +4,15 @@ import json
 import os
 import signal
 import warnings
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import BrokenExecutor, Executor, ProcessPoolExecutor
 
 import pytest
 
 from quorate import check
 from quorate.analyses.disk_search import explore as stored
-from quorate.analyses.disk_search import results
+from quorate.analyses.disk_search import results, task_runner
 from quorate.data.errors import Exit
+from quorate.data.reasons.inconclusive import NoWorkersLeft
 from quorate.language.loading.finder import find_model
 from quorate_reports.commands.disk_search import dask_cluster as cluster_option
 
@@ -100,3 +101,32 @@ def test_search_resumes_after_losing_all_workers(tmp_path):
     assert result.exit_code is Exit.INCONCLUSIVE
     assert len(result.levels) == 9
     assert check(MODEL, store=tmp_path, resume=True, symmetry=False).states == check(MODEL).states
+
+
+@pytest.mark.slow
+def test_search_stops_when_a_cluster_has_no_worker_left(tmp_path, monkeypatch):
+    """Regression: Dask keeps tasks pending until a worker joins, so the search waited forever."""
+    distributed = pytest.importorskip("distributed")
+    monkeypatch.setattr(task_runner, "WORKER_COUNT_SECONDS", 0)
+    monkeypatch.setattr(task_runner, "REPLACEMENT_SECONDS", 0)
+    with (
+        warnings.catch_warnings(action="ignore"),
+        distributed.LocalCluster(n_workers=0, host="127.0.0.1", dashboard_address=None) as empty,
+        distributed.Client(empty) as client,
+    ):
+        result = check(MODEL, store=tmp_path, executor=client.get_executor(pure=False), symmetry=False)
+    assert result.verdict.why == NoWorkersLeft()
+    assert check(MODEL, store=tmp_path, resume=True, symmetry=False).states.distinct == 8_832
+
+
+class BrokenPool(Executor):
+    def submit(self, *call):
+        raise BrokenExecutor
+
+
+def test_trace_is_reconstructed_locally_without_workers():
+    runner = task_runner.TaskRunner(BrokenPool(), lambda: None)
+    calls = [({"b": 2, "c": 3}.get, key) for key in "abc"]
+    assert runner.find_first(calls) == 2
+    with pytest.raises(task_runner.WorkersLost):
+        runner.run_all(calls)
