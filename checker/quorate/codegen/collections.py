@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import reduce
 
 from quorate.codegen.llvm.module import I1, I64, Value, bool_constant, i64
+from quorate.codegen.llvm.words import WordIndex, as_value, each_word, fold_words
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import (
     WORD,
@@ -109,10 +110,11 @@ class CollectionEmitter(SortedSlotEmitter):
     def may_have_message(self, ref: PackedRef, option: int) -> Value:
         """Emit a conservative test that a bitset has a message of type `option`, by checking whole words."""
         element, first = element_type_and_offset(ref.type, option)
-        bits = i64(0)
-        for word in word_masks(first, element.cardinality):
-            bits = self.b.or_(bits, self.b.load_at(ref.address, word))
-        return self.b.icmp_unsigned("!=", bits, i64(0))
+        b = self.b
+        words = word_masks(first, element.cardinality)
+        start = b.gep(ref.address, first // WORD)
+        bits = fold_words(b, len(words), i64(0), lambda union, word: b.or_(union, b.load_at(start, word)))
+        return b.icmp_unsigned("!=", bits, i64(0))
 
     @contextmanager
     def _each_bitset_element(self, ref: PackedRef, option: int | None) -> Iterator[Value]:
@@ -145,11 +147,12 @@ class CollectionEmitter(SortedSlotEmitter):
         if is_narrow(kind):
             yield self.each_set_bit(value)
             return
-        for word in range(word_count(kind)):
-            yield self.each_set_bit(self.b.load_at(value, word), word * WORD)
+        for word in each_word(self.b, word_count(kind)):
+            first = word * WORD if isinstance(word, int) else self.b.mul(word, i64(WORD))
+            yield self.each_set_bit(self.b.load_at(value, word), first)
 
     @contextmanager
-    def each_set_bit(self, bits: Value, first: int = 0) -> Iterator[Value]:
+    def each_set_bit(self, bits: Value, first: int | Value = 0) -> Iterator[Value]:
         """Emit a loop over the set bits of a word, lowest first, yielding each bit's index plus `first`."""
         b, remaining = self.b, self.b.variable(I64, bits)
         with b.while_(lambda: b.icmp_unsigned("!=", remaining.get(), i64(0))):
@@ -157,7 +160,7 @@ class CollectionEmitter(SortedSlotEmitter):
             index = b.trailing_zeros(current)
             remaining.set(b.and_(current, b.sub(current, i64(1))))
             with b.region("next"):
-                yield b.add(index, i64(first)) if first else index
+                yield index if first == 0 else b.add(index, as_value(first))
 
     @contextmanager
     def each_queue_head(self, ref: PackedRef, option: int) -> Iterator[tuple[PackedRef, Value]]:
@@ -212,10 +215,9 @@ class CollectionEmitter(SortedSlotEmitter):
         if kind.has_bits:
             if is_narrow(kind):
                 return b.popcount(self.load_bits(ref.address, ref.shift, width(kind)))
-            set_bits = i64(0)
-            for word in range(word_count(kind)):
-                set_bits = b.add(set_bits, b.popcount(b.load_at(ref.address, word)))
-            return set_bits
+            return fold_words(
+                b, word_count(kind), i64(0), lambda total, word: b.add(total, b.popcount(b.load_at(ref.address, word)))
+            )
         if has_few_slots(kind):
             # Use the last occupied slot, so that LLVM can compare the length to a constant by testing one slot.
             length = i64(0)
@@ -267,7 +269,7 @@ class CollectionEmitter(SortedSlotEmitter):
             if is_narrow(kind):
                 b.store(bitwise(self.load(left), self.load(right)), result.address)
             else:
-                for word in range(word_count(kind)):
+                for word in each_word(b, word_count(kind)):
                     pair = b.load_at(left.address, word), b.load_at(right.address, word)
                     b.store_at(result.address, word, bitwise(*pair))
             return result
@@ -287,11 +289,11 @@ class CollectionEmitter(SortedSlotEmitter):
         if kind.has_bits:
             if is_narrow(kind):
                 return b.icmp_unsigned("==", b.and_(self.load(left), b.not_(self.load(right))), i64(0))
-            excess = i64(0)
-            for word in range(word_count(kind)):
-                difference = b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word)))
-                excess = b.or_(excess, difference)
-            return b.icmp_unsigned("==", excess, i64(0))
+
+            def add_excess(excess: Value, word: WordIndex) -> Value:
+                return b.or_(excess, b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word))))
+
+            return b.icmp_unsigned("==", fold_words(b, word_count(kind), i64(0), add_excess), i64(0))
         result = b.variable(I1, bool_constant(True))
         with self.each_element(left) as element:
             result.set(b.and_(result.get(), self.contains(right, element)))

@@ -25,6 +25,7 @@ from quorate.codegen.guard_prefilter import emit_prefilters, find_prefilter, ski
 from quorate.codegen.kernel_abi import ExpansionStop, Job, StateFlags
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I8, I64, POINTER, Module, Value, i64
+from quorate.codegen.llvm.words import ALL_BITS, copy_words, differing_bits
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, StateLayout, max_code, width
 from quorate.codegen.pointwise_step_invariants import only_written_key
@@ -138,7 +139,7 @@ class ActionEmitter(EntryPointEmitter):
             with b.if_(b.icmp_signed(">", self.filled.get(), fill_limit), likely=False):
                 b.branch(self.finish)
             source = b.gep(store, b.mul(state, i64(words)))
-            b.copy_words(self.old, source, words)
+            copy_words(b, self.old, source, words)
             self.stutter_flags = b.gep(stutter, b.mul(b.sub(state, strip), i64(len(self.invariants))), I8)
             for position, (table, _, row) in self.pair_rows.items():
                 row.set(table.load_row(b, b.load_at(self.stutter_flags, position, I8)))
@@ -281,7 +282,7 @@ class ActionEmitter(EntryPointEmitter):
         """Emit one step: copy the state, consume the received message, run the body and output the successor."""
         b = self.b
         self.frame.states = (self.new, self.old)
-        b.copy_words(self.new, self.old, self.layout.words)
+        copy_words(b, self.new, self.old, self.layout.words)
         with b.region("disabled") as self.disabled:
             if queue is not None:
                 offset = b.sub(b.ptrtoint(queue.address, I64), b.ptrtoint(self.old, I64))
@@ -324,9 +325,8 @@ class ActionEmitter(EntryPointEmitter):
         b = self.b
         flags = b.load_at(self.stutter_flags, position, I8)
         needs_check = b.icmp_unsigned("==", b.and_(flags, Value(I8, "1")), Value(I8, "0"))
-        for word, mask in invariant.read_masks.items():
-            changed = b.and_(b.xor(b.load_at(self.new, word), b.load_at(self.old, word)), i64(mask))
-            needs_check = b.or_(needs_check, b.icmp_unsigned("!=", changed, i64(0)))
+        changed = differing_bits(b, self.new, self.old, invariant.read_masks)
+        needs_check = b.or_(needs_check, b.icmp_unsigned("!=", changed, i64(0)))
         if position in self.pair_rows:
             table, key, row = self.pair_rows[position]
             refs = [self.variable_ref(table.variable, state) for state in (0, 1)]
@@ -335,7 +335,7 @@ class ActionEmitter(EntryPointEmitter):
         with b.if_(needs_check, likely=False if position in self.pair_rows else None):
             # Pass copies, so that the states themselves can stay in registers.
             for copy, source in zip(self.copies, (self.old, self.new), strict=True):
-                b.copy_words(copy, source, self.layout.words)
+                copy_words(b, copy, source, self.layout.words)
             value = b.call(invariant.function, [*self.copies, flags])
             with b.if_(b.icmp_unsigned("!=", value, i64(StepResult.HOLDS)), likely=False):
                 with b.if_(b.icmp_unsigned("==", value, i64(StepResult.VIOLATED))):
@@ -345,7 +345,7 @@ class ActionEmitter(EntryPointEmitter):
 
     def write_successor(self, slot: Value) -> None:
         target = self.b.gep(self.buffer, self.b.mul(slot, i64(self.layout.words)))
-        self.b.copy_words(target, self.new, self.layout.words)
+        copy_words(self.b, target, self.new, self.layout.words)
 
     def renumber_versions(self, slot: Value) -> None:
         """Replace each version by its rank in the successor at buffer position `slot`."""
@@ -354,16 +354,12 @@ class ActionEmitter(EntryPointEmitter):
 
     def has_state_changed(self) -> Value:
         """Emit a test that the successor differs from the pre-state, ignoring counters that a model cannot observe."""
-        b, different = self.b, i64(0)
-        counters = [
-            self.layout.masks(name, kind) for name, kind in self.system.variables if is_unobservable_counter(kind)
-        ]
-        for word in range(self.layout.words):
-            delta = b.xor(b.load_at(self.new, word), b.load_at(self.old, word))
-            for bits in counters:
-                delta = b.and_(delta, i64(~bits[word])) if word in bits else delta
-            different = b.or_(different, delta)
-        return b.icmp_unsigned("!=", different, i64(0))
+        masks = dict.fromkeys(range(self.layout.words), ALL_BITS)
+        for name, kind in self.system.variables:
+            if is_unobservable_counter(kind):
+                for word, bits in self.layout.masks(name, kind).items():
+                    masks[word] &= ~bits
+        return self.b.icmp_unsigned("!=", differing_bits(self.b, self.new, self.old, masks), i64(0))
 
     def on_guard(self, kind: str, site: int) -> None:
         if kind == "within":
@@ -408,7 +404,7 @@ class StateScanEmitter(EntryPointEmitter):
         end = self.load_job(Job.END)
         with b.region("done") as self.done, b.while_(lambda: b.icmp_unsigned("<", self.current.get(), end)):
             source = b.gep(store, b.mul(self.current.get(), i64(words)))
-            b.copy_words(self.state, source, words)
+            copy_words(b, self.state, source, words)
             self.visit_state()
             self.current.add(i64(1))
         self.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))

@@ -10,6 +10,7 @@ from quorate.codegen.collections import CollectionEmitter
 from quorate.codegen.coverage_codegen import CoverageRecorder
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal
 from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, bool_constant, i64
+from quorate.codegen.llvm.words import ALL_BITS, fill_words
 from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.layout import StateLayout, is_narrow, word_count
 from quorate.codegen.speculation_safety import is_always_defined, may_overflow
@@ -246,8 +247,9 @@ class ExpressionEmitter(CollectionEmitter):
         if is_narrow(kind):
             return i64((1 << count) - 1)
         ref = self.allocate(kind)
-        for word in range(word_count(kind)):
-            self.b.store_at(ref.address, word, i64((1 << min(64, count - word * 64)) - 1))
+        last = word_count(kind) - 1
+        fill_words(self.b, ref.address, last, ALL_BITS)
+        self.b.store_at(ref.address, last, i64((1 << count - last * 64) - 1))
         return ref.address
 
     # -- conversions

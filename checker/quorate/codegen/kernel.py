@@ -22,6 +22,8 @@ from quorate.language.properties.base import Property
 
 ADDRESS = ctypes.c_void_p
 MAX_FAN_OUT = 1 << 20
+OPTIMIZER_BYTES_PER_SECOND = 40_000
+"""The approximate speed of the optimizer, in bytes of unoptimized object code."""
 Code = TypeVar("Code")
 
 
@@ -54,6 +56,12 @@ class Kernel:
         """Return extra compiled code for this model, memoized by `key` because even a code cache lookup is slow."""
         code: Code = self._auxiliary[key] if key in self._auxiliary else self._auxiliary.setdefault(key, build())
         return code
+
+    def can_optimize_within(self, seconds: float | None) -> bool:
+        """Estimate whether `optimize`, which cannot be interrupted, would end within `seconds` (None: no limit)."""
+        return (
+            seconds is None or not self.code.quick or len(self.code.object_code) <= seconds * OPTIMIZER_BYTES_PER_SECOND
+        )
 
     def optimize(self) -> None:
         """Replace unoptimized code with equivalent optimized code. Other threads may keep running the old code."""

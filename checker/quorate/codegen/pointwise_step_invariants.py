@@ -12,6 +12,7 @@ from quorate.codegen.expressions import EmitFrame, ExpressionEmitter
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import table_initializer
 from quorate.codegen.llvm.module import I1, I8, I64, Function, Module, Value, i64
+from quorate.codegen.llvm.words import fill_words
 from quorate.codegen.packing.layout import StateLayout, cell_layout, width
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
@@ -123,8 +124,7 @@ class _PairTableFiller(ExpressionEmitter):
         assert isinstance(kind, MapType)
         new, old = self.frame.states
         for state in (new, old):
-            for word in range(self.layout.words):
-                b.store_at(state, word, i64(0))
+            fill_words(b, state, self.layout.words)
         bits, values = width(kind.value_type), kind.value_type.cardinality
         b.store(i64(-1), stutter)
         with (

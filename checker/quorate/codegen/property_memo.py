@@ -5,11 +5,12 @@ Most properties read few variables, whose values repeat across thousands of cons
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
+from quorate.codegen.llvm.words import WordArray
 from quorate.codegen.packing.footprint import bits_read
 from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
 from quorate.compiler import ir
@@ -18,6 +19,8 @@ from quorate.compiler.ir_walk import walk_ir
 MEMO_INDEX_BITS = 10
 MAX_KEY_BITS, MIN_MEMO_NODES = 63, 25
 """Longer keys rarely repeat, and a property with fewer IR nodes is as fast to evaluate as to look up."""
+HASH_BLOCK_WORDS = 8
+"""The number of words that one iteration of a loop hashes."""
 _WORD_MASK = (1 << WORD) - 1
 
 
@@ -28,12 +31,32 @@ def hash_multiplier(word: int) -> Value:
     return i64((mixed ^ mixed >> 27) * 0x94D049BB133111EB | 1)
 
 
-def emit_table_hash(b: LLVMBuilder, words: list[Value], bits: int) -> Value:
+def emit_weighted_sum(b: LLVMBuilder, words: list[Value] | WordArray, prepare: Callable[[Value], Value]) -> Value:
+    """Emit the sum of `prepare(word)` times a multiplier per position. Zeros that `prepare` preserves add nothing."""
+
+    def add_block(total: Value, block: Iterable[Value]) -> Value:
+        for index, word in enumerate(block):
+            total = b.add(total, b.mul(prepare(word), hash_multiplier(index)))
+        return total
+
+    if isinstance(words, list) or words.registers:
+        return add_block(i64(0), words if isinstance(words, list) else words.registers)
+
+    def add_next_block(total: Value, start: Value, length: int) -> Value:
+        # All blocks use the same multipliers, so the sum so far is mixed to make their order matter.
+        mixed = b.mul(b.xor(total, b.lshr(total, i64(29))), hash_multiplier(HASH_BLOCK_WORDS))
+        return add_block(mixed, (b.load_at(start, word) for word in range(length)))
+
+    rest = words.count % HASH_BLOCK_WORDS
+    running = b.variable(I64, i64(0))
+    with b.for_range(0, words.count - rest, HASH_BLOCK_WORDS, hint="short") as first:
+        running.set(add_next_block(running.get(), b.gep(words.address, first), HASH_BLOCK_WORDS))
+    return add_next_block(running.get(), b.gep(words.address, words.count - rest), rest)
+
+
+def emit_table_hash(b: LLVMBuilder, words: list[Value] | WordArray, bits: int) -> Value:
     """Emit a fast multiply-shift hash of `words` that is `bits` wide. All-zero words hash to 0."""
-    total = i64(0)
-    for index, word in enumerate(words):
-        total = b.add(total, b.mul(word, hash_multiplier(index)))
-    return b.lshr(total, i64(WORD - bits))
+    return b.lshr(emit_weighted_sum(b, words, lambda word: word), i64(WORD - bits))
 
 
 class PropertyMemo:

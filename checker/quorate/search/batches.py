@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.codegen.packing.layout import buffer_capacity
 from quorate.host.memory import zeroed_array
 from quorate.search.recent_state_cache import RecentStateCache
 
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 
 BLOCK_SIZE = 1 << 14
 MIN_BATCH_CAPACITY = 1 << 15
-"""The minimum number of successors that a batch can hold."""
+"""The minimum number of successors that a batch can hold, unless states are wide."""
 
 
 class ThreadCounters:
@@ -76,7 +77,7 @@ class SuccessorBatch:
     def __init__(self, kernel: Kernel, recent: Sequence[RecentStateCache], capacity: int) -> None:
         """Allocate a batch. `recent` has the thread's duplicate filters for raw and for canonicalized successors."""
         self.words, self.recent = kernel.layout.words, recent
-        self.capacity = max(MIN_BATCH_CAPACITY, capacity) + kernel.fan_out
+        self.capacity = max(buffer_capacity(MIN_BATCH_CAPACITY, self.words), capacity) + kernel.fan_out
         self.buffer = zeroed_array(ctypes.c_uint64, (self.capacity + 1) * self.words)
         self.origins = zeroed_array(ctypes.c_uint64, self.capacity + 1)
         self.hashes = zeroed_array(ctypes.c_uint32, self.capacity + 1)
@@ -158,7 +159,9 @@ class ExpanderThread:
             expand = self.kernel.expand_all
             if self.canonicalizer is not None:
                 expand = self.kernel.expand_canonical
-                self.canonicalizer.canonicalize(self.store.address(begin), stop - begin, self.orbit_sizes)
+                self.canonicalizer.canonicalize(
+                    self.store.address(begin), stop - begin, ctypes.addressof(self.orbit_sizes)
+                )
             has_more = 1
             while has_more:
                 batch = self.batches[0] if get_batch is None else get_batch()

@@ -158,6 +158,8 @@ class BreadthFirstSearch:
         while True:
             self.job[Job.STORE], self.job[Job.COVERAGE] = self.store.states_address, ctypes.addressof(self.covered)
             canonicalizer = None
+            if self.canonicalizer is not None:
+                self.canonicalizer.poll = self._check_time_limit
             try:
                 self._explore_levels()
             except _RestartWithSymmetry as restart:
@@ -169,6 +171,8 @@ class BreadthFirstSearch:
                 return
             finally:
                 self.expander.pause()
+                if self.canonicalizer is not None:
+                    self.canonicalizer.poll = None
                 counts, self.stats.cuts, self.stats.dropped, _ = self.expander.total_counters()
                 self.stats.enabled, self.stats.generated = counts[::2], counts[1::2]
             self.store.close()
@@ -285,6 +289,7 @@ class BreadthFirstSearch:
                 stats.violations.append(step_violation(batch))
             self._insert_batch(batch)
             if not batch.ends_block:
+                self._check_limits_within_block()
                 continue
             if store.count > level_end:
                 stats.depth = level + 1
@@ -390,8 +395,19 @@ class BreadthFirstSearch:
         if self.on_progress is not None and now - self.last_report >= PROGRESS_SECONDS:
             self.last_report = now
             self.on_progress(self.progress(now - self.start_time))
-        if self.kernel.code.quick and self._is_long_running():
+        time_left = self.limits.time_left(now - self.start_time)
+        if self.kernel.code.quick and self._is_long_running() and self.kernel.can_optimize_within(time_left):
             self._optimize_kernel()
+
+    def _check_limits_within_block(self) -> None:
+        """Enforce the limits on time and memory, which one block of wide states could exceed many times over."""
+        if self.interrupted():
+            raise KeyboardInterrupt
+        self.limits.enforce(0, 0, time.perf_counter() - self.start_time, self.memory_bytes)
+
+    def _check_time_limit(self) -> None:
+        """Enforce only the time limit. Any thread may call this."""
+        self.limits.enforce(0, 0, time.perf_counter() - self.start_time)
 
     def _try_symmetry_reduction(self, finder: SymmetryFinder, seconds: float) -> None:
         """Restart the search if the model is symmetric. z3's time budget grows with the `seconds` searched so far."""

@@ -31,6 +31,10 @@ class Limits:
             if value is not None and value <= 0:
                 raise UsageError(f"{name.replace('_', '-')} must be positive, not {value}")
 
+    def time_left(self, seconds: float) -> float | None:
+        """Return the time that remains after `seconds`, or None if it is unlimited."""
+        return None if self.max_time is None else self.max_time - seconds
+
     def enforce(self, stored: int, represented: int, seconds: float, memory_bytes: int = 0) -> None:
         """Raise StopAtLimit if a limit is reached. `represented` counts the states including all symmetric copies."""
         if self.max_states is not None and stored >= self.max_states:

@@ -11,7 +11,8 @@ from __future__ import annotations
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, Module, Value, bool_constant, i64
 from quorate.codegen.llvm.vectors import copy_and_compare
-from quorate.codegen.property_memo import emit_table_hash, hash_multiplier
+from quorate.codegen.llvm.words import WordArray, each_word, fill_words, fold_words, is_unrolled
+from quorate.codegen.property_memo import emit_table_hash, emit_weighted_sum, hash_multiplier
 from quorate.search.recent_state_cache import recent_cache_slots
 
 # Prefetch distances, in successors, for an index cache line and for the state that it points to.
@@ -48,32 +49,20 @@ def emit_visited_set(module: Module, words: int) -> None:
     _emit_varying_bits(module, words)
 
 
-def emit_state_hash(b: LLVMBuilder, state: list[Value]) -> Value:
+def emit_state_hash(b: LLVMBuilder, state: WordArray) -> Value:
     """Emit the 32-bit hash of a state, as an i64. Every input bit can affect every output bit, and words are mixed
     independently so that LLVM can vectorize a loop over states."""
-    total = i64(0)
-    for i, word in enumerate(state):
-        # The xorshift folds the high bits down, so that the multiplication spreads them too.
-        total = b.add(total, b.mul(b.xor(word, b.lshr(word, i64(31))), hash_multiplier(i)))
-    return b.lshr(b.mul(b.xor(total, b.lshr(total, i64(32))), hash_multiplier(len(state))), i64(32))
+    # The xorshift folds the high bits down, so that the multiplication spreads them too.
+    total = emit_weighted_sum(b, state, lambda word: b.xor(word, b.lshr(word, i64(31))))
+    return b.lshr(b.mul(b.xor(total, b.lshr(total, i64(32))), hash_multiplier(state.count)), i64(32))
 
 
-def load_state(b: LLVMBuilder, base: Value, position: Value, words: int) -> list[Value]:
-    start = b.gep(base, b.mul(position, i64(words)))
-    return [b.load_at(start, word) for word in range(words)]
+def load_state(b: LLVMBuilder, base: Value, position: Value, words: int) -> WordArray:
+    return WordArray.load(b, b.gep(base, b.mul(position, i64(words))), words)
 
 
-def store_state(b: LLVMBuilder, base: Value, position: Value, state: list[Value]) -> None:
-    start = b.gep(base, b.mul(position, i64(len(state))))
-    for word, value in enumerate(state):
-        b.store_at(start, word, value)
-
-
-def emit_states_equal(b: LLVMBuilder, left: list[Value], right: list[Value]) -> Value:
-    difference = i64(0)
-    for x, y in zip(left, right, strict=True):
-        difference = b.or_(difference, b.xor(x, y))
-    return b.icmp_unsigned("==", difference, i64(0))
+def store_state(b: LLVMBuilder, base: Value, position: Value, state: WordArray) -> None:
+    state.store(b.gep(base, b.mul(position, i64(state.count))))
 
 
 class HashIndexEmitter:
@@ -130,7 +119,7 @@ def prefetch_state(index: HashIndexEmitter, store: Value, state_hash: Value, wor
 
 
 def emit_probe(
-    index: HashIndexEmitter, store: Value, hash32: Value, state: list[Value]
+    index: HashIndexEmitter, store: Value, hash32: Value, state: WordArray
 ) -> tuple[MutableLocal, MutableLocal]:
     """Emit a hash table lookup. Return the final slot position and the state's ID plus one, or 0 if it is absent."""
     b, probe = index.b, _ProbeSequence(index, hash32)
@@ -145,8 +134,8 @@ def emit_probe(
         entry, matches = index.decode_slot(slot, hash32)
         result.set(entry)
         with b.if_(matches):
-            stored = load_state(b, store, b.sub(entry, i64(1)), len(state))
-            b.branch_if(emit_states_equal(b, state, stored), done)
+            stored = load_state(b, store, b.sub(entry, i64(1)), state.count)
+            b.branch_if(state.equals(stored), done)
         probe.advance()
         b.branch(loop)
     return probe.position, result
@@ -157,10 +146,11 @@ def _emit_duplicate_filter(module: Module, words: int) -> None:
     b, (successors, origins, count, hashes, recent) = begin_function(
         module, "filter_duplicates", I64, successors=POINTER, origins=POINTER, count=I64, hashes=POINTER, recent=POINTER
     )
-    remaining, zeros = b.variable(I64, i64(0)), [i64(0)] * words
+    remaining = b.variable(I64, i64(0))
     # The all-zero state maps to cell 0 and would look cached from the start. Put a state there that maps elsewhere.
-    with b.if_(emit_states_equal(b, load_state(b, recent, i64(0), words), zeros)):
-        store_state(b, recent, i64(0), [i64(1), *zeros[1:]])
+    first_cell = fold_words(b, words, i64(0), lambda bits, word: b.or_(bits, b.load_at(recent, word)))
+    with b.if_(b.icmp_unsigned("==", first_cell, i64(0))):
+        b.store(i64(1), recent)
     with b.for_range(0, count) as i:
         state, origin, write_index = load_state(b, successors, i, words), b.load_at(origins, i), remaining.get()
         cell = emit_table_hash(b, state, recent_cache_slots(words).bit_length() - 1)
@@ -241,10 +231,12 @@ def _emit_lookup(module: Module, words: int) -> None:
 def _emit_varying_bits(module: Module, words: int) -> None:
     b, (store, count, bits) = begin_function(module, "varying_bits", VOID, store=POINTER, count=I64, bits=POINTER)
     first = load_state(b, store, i64(0), words)
-    masks = [b.variable(I64, i64(0)) for _ in range(words)]
+    # LLVM keeps a short array on the stack in registers.
+    masks = b.stack_array(I64, words) if is_unrolled(words) else bits
+    fill_words(b, masks, words)
     with b.for_range(1, count) as position:
-        for word, value in enumerate(load_state(b, store, position, words)):
-            masks[word].set(b.or_(masks[word].get(), b.xor(value, first[word])))
-    for word, mask in enumerate(masks):
-        b.store_at(bits, word, mask.get())
+        state = load_state(b, store, position, words)
+        for word in each_word(b, words):
+            b.store_at(masks, word, b.or_(b.load_at(masks, word), b.xor(state[word], first[word])))
+    WordArray.load(b, masks, words).store(bits)
     b.ret_void()

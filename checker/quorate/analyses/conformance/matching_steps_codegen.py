@@ -22,6 +22,7 @@ from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import POINTER, Module, Value, i64
+from quorate.codegen.llvm.words import copy_words, fill_words
 from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
@@ -54,8 +55,7 @@ class MatchingStepEmitter(ActionEmitter):
         # Pack the arguments first, because the action body may assign to them.
         self.b.store_at(self.arguments, 0, i64(self.action_index))
         packed = self.b.gep(self.arguments, 1)
-        for word in range(self.arg_layout.words):
-            self.b.store_at(packed, word, i64(0))
+        fill_words(self.b, packed, self.arg_layout.words)
         for choice, (name, kind) in zip(self.action.choices, argument_types(self.action), strict=True):
             self.store(
                 state_var_ref(self.b, self.arg_layout, name, kind, packed), self.emit(ir.Local(kind, choice.slot))
@@ -77,10 +77,8 @@ class MatchingStepEmitter(ActionEmitter):
             b.call(self.rank_function, [self.new])
         self.emit_mask_check(Job.OBSERVED_STATE, self.new, self.layout.words)
         target = b.gep(self.buffer, b.mul(self.filled.get(), i64(size + self.layout.words)))
-        for word in range(size):
-            b.store_at(target, word, b.load_at(self.arguments, word))
-        for word in range(self.layout.words):
-            b.store_at(target, size + word, b.load_at(self.new, word))
+        copy_words(b, target, self.arguments, size)
+        copy_words(b, b.gep(target, size), self.new, self.layout.words)
         self.filled.add(i64(1))
 
     def record_pruned(self, site: int) -> None:

@@ -14,7 +14,7 @@ import numpy as np
 import numpy.typing as npt
 
 from quorate.analyses.disk_search.sorted_arrays import ArrayOps, StateArray
-from quorate.codegen.packing.layout import WORD, cell_layout, occupied_bits, state_layout
+from quorate.codegen.packing.layout import cell_layout, occupied_bits, split_words, state_layout
 from quorate.host.digest import digest
 from quorate.language.types import MapType, Type
 
@@ -38,8 +38,8 @@ class StateProfiler:
         terms = [
             (word, bits, int(digest(str(number))[:16], 16))
             for number, group in enumerate(groups)
-            for word in range(layout.words)
-            if (bits := group >> word * WORD & (1 << WORD) - 1)
+            for word, bits in enumerate(split_words(group, layout.words))
+            if bits
         ]
         self._terms, self._scheme_id = np.array(terms, np.uint64), int(digest(f"{_HASH_VERSION} {terms}")[:16], 16)
 

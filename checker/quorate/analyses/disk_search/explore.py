@@ -16,6 +16,7 @@ from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import SearchDirectory
 from quorate.analyses.disk_search.task_kernel import TaskConfig, code_digest, write_model_file
 from quorate.analyses.disk_search.task_runner import WorkersLost
+from quorate.codegen.packing.layout import buffer_capacity
 from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft
@@ -66,8 +67,9 @@ class DiskExploration:
             cleanup.callback(self.folder.remove_data_files, [model])
             executor = options.executor or cleanup.enter_context(ThreadPoolExecutor(threads, "quorate-level"))
             folder, cache_dir = self.folder.path, run.cache_dir
+            block_size = buffer_capacity(BLOCK_STATES, run.kernel.layout.words)
             config = TaskConfig(
-                folder, model, code_digest(), capacity, BLOCK_STATES, options.deadlock, nodes, True, cache_dir
+                folder, model, code_digest(), capacity, block_size, options.deadlock, nodes, True, cache_dir
             )
             self.bfs = self._create_bfs(config, executor)
             self.cleanup = cleanup.pop_all()
@@ -181,8 +183,10 @@ class DiskExploration:
 def _task_capacity(exploration: Exploration, threads: int, max_bytes: int) -> int:
     """Return the number of states that each task may buffer so that the process stays within `max_bytes`."""
     # Sorting and merging need two copies of a task's states.
-    bytes_per_state = threads * 2 * 8 * exploration.kernel.layout.words
-    minimum = 4 * (MIN_BATCH_CAPACITY + exploration.kernel.fan_out) + 4 * BLOCK_STATES
+    words = exploration.kernel.layout.words
+    bytes_per_state = threads * 2 * 8 * words
+    batch = buffer_capacity(MIN_BATCH_CAPACITY, words) + exploration.kernel.fan_out
+    minimum = 4 * batch + 4 * buffer_capacity(BLOCK_STATES, words)
     capacity = (max_bytes - BASELINE_BYTES) // bytes_per_state
     if capacity < minimum:
         needed = -(-(BASELINE_BYTES + minimum * bytes_per_state) // 10**6)

@@ -114,8 +114,9 @@ class ExternalBFS(StoredLevels):
             raise StopAtLimit(LimitReached("depth", depth))
         if self.config.quick and time.process_time() - self.cpu_start >= LONG_SEARCH_SECONDS:
             self.on_long_search()
-            self.config = replace(self.config, quick=False)
-            get_engine(self.config)
+            if self.kernel.can_optimize_within(self.limits.time_left(time.perf_counter() - self.began)):
+                self.config = replace(self.config, quick=False)
+                get_engine(self.config)
         deadlock = self.config.deadlock and not any(finding.what.kind == "deadlock" for _, finding in last.violations)
         config = replace(self.config, deadlock=deadlock)
         calls = [(expand_blocks, config, *blocks) for blocks in split_level(last.levels[-1])]

@@ -5,10 +5,11 @@ States are compared lexicographically, with the first word most significant. A *
 
 from __future__ import annotations
 
-from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
+from quorate.codegen.llvm.builder import MutableLocal, begin_function
 from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, BasicBlock, Function, Module, Value, i64
 from quorate.codegen.llvm.vectors import have_common_word
-from quorate.search.visited_set_codegen import emit_states_equal, load_state, store_state
+from quorate.codegen.llvm.words import WordArray
+from quorate.search.visited_set_codegen import load_state, store_state
 
 _LANES = 8
 """The SIMD width at which single-word states are compared, all against all."""
@@ -46,13 +47,6 @@ def emit_sorted_array_ops(module: Module, words: int) -> None:
     _emit_lower_bounds(module, words)
 
 
-def _emit_less_than(b: LLVMBuilder, left: list[Value], right: list[Value]) -> Value:
-    less = b.icmp_unsigned("<", left[-1], right[-1])
-    for x, y in zip(reversed(left[:-1]), reversed(right[:-1]), strict=True):
-        less = b.select(b.icmp_unsigned("==", x, y), less, b.icmp_unsigned("<", x, y))
-    return less
-
-
 def _emit_merge(module: Module, words: int, name: str, *, keep_duplicates: bool) -> Function:
     b, (left, n_left, right, n_right, out) = begin_function(
         module, name, I64, left=POINTER, n_left=I64, right=POINTER, n_right=I64, out=POINTER
@@ -61,10 +55,10 @@ def _emit_merge(module: Module, words: int, name: str, *, keep_duplicates: bool)
     # Branch-free, because the comparison is unpredictable.
     with b.while_(lambda: b.and_(b.icmp_signed("<", i.get(), n_left), b.icmp_signed("<", j.get(), n_right))):
         x, y = load_state(b, left, i.get(), words), load_state(b, right, j.get(), words)
-        take_right = _emit_less_than(b, y, x)
-        store_state(b, out, written.get(), [b.select(take_right, yi, xi) for xi, yi in zip(x, y, strict=True)])
+        take_right = y.is_less_than(x)
+        store_state(b, out, written.get(), x.replaced_if(take_right, y))
         i.add(b.zext(b.not_(take_right), I64))
-        advance_right = take_right if keep_duplicates else b.not_(_emit_less_than(b, x, y))
+        advance_right = take_right if keep_duplicates else b.not_(x.is_less_than(y))
         j.add(b.zext(advance_right, I64))
         written.add(i64(1))
     for source, position, count in ((left, i, n_left), (right, j, n_right)):
@@ -150,7 +144,7 @@ def _emit_deduplicate(module: Module, words: int) -> None:
         state = load_state(b, states, index, words)
         previous = load_state(b, states, b.sub(kept.get(), i64(1)), words)
         store_state(b, states, kept.get(), state)
-        kept.add(b.zext(b.not_(emit_states_equal(b, state, previous)), I64))
+        kept.add(b.zext(b.not_(state.equals(previous)), I64))
     b.ret(kept.get())
 
 
@@ -165,7 +159,7 @@ def _emit_subtract(module: Module, words: int) -> None:
         new_end, old_end = (b.add(index.get(), i64(amount)) for index in (read, j))
         return b.and_(b.icmp_signed("<=", new_end, end), b.icmp_signed("<=", old_end, count))
 
-    def gallop(array: Value, index: MutableLocal, length: Value, limit: list[Value]) -> None:
+    def gallop(array: Value, index: MutableLocal, length: Value, limit: WordArray) -> None:
         """Skip states that are less than `limit`, but stop early enough to avoid reading past the end."""
         for size in _GALLOP_STRIDES:
 
@@ -173,7 +167,7 @@ def _emit_subtract(module: Module, words: int) -> None:
                 last = b.add(index.get(), i64(size))
                 in_bounds = b.icmp_signed("<=", last, b.sub(length, i64(_LANES)))
                 state = load_state(b, array, b.select(in_bounds, last, index.get()), words)
-                return b.and_(in_bounds, _emit_less_than(b, state, limit))
+                return b.and_(in_bounds, state.is_less_than(limit))
 
             with b.while_(is_below):
                 index.add(i64(size))
@@ -209,7 +203,7 @@ def _emit_subtract(module: Module, words: int) -> None:
         with b.region("compared") as done, b.for_range(0, _COMPARE_ROUNDS):
             b.branch_if(b.not_(both_have(1)), done)
             state, visited = load_state(b, states, read.get(), words), load_state(b, old, j.get(), words)
-            is_new, is_ahead = _emit_less_than(b, state, visited), _emit_less_than(b, visited, state)
+            is_new, is_ahead = state.is_less_than(visited), visited.is_less_than(state)
             store_state(b, states, kept.get(), state)
             kept.add(b.zext(is_new, I64))
             read.add(b.zext(b.not_(is_ahead), I64))
@@ -228,7 +222,7 @@ def _emit_lower_bounds(module: Module, words: int) -> None:
         state, high = load_state(b, targets, number, words), b.variable(I64, count)
         with b.while_(lambda: b.icmp_signed("<", low.get(), high.get())):
             middle = b.lshr(b.add(low.get(), high.get()), i64(1))
-            is_less = _emit_less_than(b, load_state(b, states, middle, words), state)
+            is_less = load_state(b, states, middle, words).is_less_than(state)
             low.set(b.select(is_less, b.add(middle, i64(1)), low.get()))
             high.set(b.select(is_less, high.get(), middle))
         b.store_at(out, number, low.get())

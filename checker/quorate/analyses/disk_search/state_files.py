@@ -19,6 +19,7 @@ import numpy as np
 
 from quorate.analyses.disk_search.disjointness_filter import NO_PROFILES, ProfileSet
 from quorate.analyses.disk_search.sorted_arrays import PAGE_PADDING, ArrayOps, IndexArray, PackedState, StateArray
+from quorate.codegen.packing.layout import buffer_capacity
 from quorate.data.errors import QuorateError
 
 MAGIC = b"quorate1"
@@ -91,7 +92,7 @@ class StateFileReader:
         """Remove this file's states from the sorted `states`, in place, and return the rest. Only pages whose range
         includes one of `states` are read, which skips most pages."""
         pages = np.flatnonzero(np.diff(self.arrays.lower_bounds(states, self.first_states), append=len(states)))
-        step = max(1, _CACHED_STATES // self.page_size)
+        step = max(1, buffer_capacity(_CACHED_STATES, self.arrays.words) // self.page_size)
         return self.arrays.subtract(states, (self._read_pages(pages[i : i + step]) for i in range(0, len(pages), step)))
 
 
@@ -102,7 +103,8 @@ def write_states(
     handle, path = tempfile.mkstemp(dir=folder, prefix=f"{prefix}-")
     try:
         with os.fdopen(handle, "wb") as file:
-            offsets, step = [np.zeros(1, np.int64)], page_size * max(1, _CACHED_STATES // page_size)
+            offsets = [np.zeros(1, np.int64)]
+            step = page_size * max(1, buffer_capacity(_CACHED_STATES, arrays.words) // page_size)
             for begin in range(0, len(states), step):
                 content, ends = arrays.compress(states[begin : begin + step], page_size)
                 file.write(content)

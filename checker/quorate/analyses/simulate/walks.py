@@ -20,6 +20,7 @@ from quorate.analyses.simulate.walks_codegen import WalkField, compile_walk_kern
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.codegen.packing.layout import buffer_capacity
 from quorate.search.bfs import Violation
 
 WALKS_PER_BLOCK = 1024
@@ -109,7 +110,7 @@ class Walker:
         self.states, self.next_states = ((ctypes.c_uint64 * (WALKS_PER_BLOCK * self.words))() for _ in range(2))
         self.walks = (ctypes.c_uint64 * (WALKS_PER_BLOCK * WalkField.CELLS))()
         self.weights = (ctypes.c_uint8 * (WALKS_PER_BLOCK * self.actions))()
-        capacity = BUFFER_CAPACITY + max(map(max_fan_out, system.actions), default=1)
+        capacity = buffer_capacity(BUFFER_CAPACITY, self.words) + max(map(max_fan_out, system.actions), default=1)
         self.buffer = (ctypes.c_uint64 * ((capacity + 1) * self.words))()
         self.origins = (ctypes.c_uint64 * (capacity + 1))()
         self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()

@@ -13,6 +13,7 @@ from pathlib import Path
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I8, I64, POINTER, VOID, Module, Value, i64
+from quorate.codegen.llvm.words import each_word
 from quorate.search.visited_set_codegen import load_state, store_state
 
 WEIGHT_LEVELS = 8
@@ -156,8 +157,8 @@ def _emit_advance_walks(module: Module, words: int) -> None:
         walk = _walk_address(b, walks, slot)
         b.branch_if(b.icmp_unsigned("==", b.load_at(walk, int(WalkField.TOTAL_WEIGHT)), i64(0)), ended)
         old, new = load_state(b, states, slot, words), load_state(b, next_states, slot, words)
-        for word, (before, after) in enumerate(zip(old, new, strict=True)):
-            b.store_at(changed, word, b.or_(b.load_at(changed, word), b.xor(before, after)))
+        for word in each_word(b, words):
+            b.store_at(changed, word, b.or_(b.load_at(changed, word), b.xor(old[word], new[word])))
         chosen = b.load_at(walk, int(WalkField.CHOSEN_ACTION))
         b.store_at(taken, chosen, b.add(b.load_at(taken, chosen), i64(1)))
         new_slot = active.get()

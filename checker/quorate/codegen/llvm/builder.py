@@ -19,8 +19,11 @@ from quorate.codegen.llvm.module import (
     i32,
     i64,
 )
+from quorate.data.errors import LoadError
 
 _ICMP_PREDICATES = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
+MAX_FRAME_BYTES = 3 << 20
+"""The limit on the arrays of one function. Two such frames fit in the usual stack of 8 MiB."""
 
 
 class MutableLocal:
@@ -212,7 +215,16 @@ class LLVMBuilder:
         return local
 
     def stack_array(self, kind: str, length: int) -> Value:
-        """Return the address of an uninitialized stack array that lives until the function returns."""
+        """Return the address of an uninitialized stack array that lives until the function returns.
+
+        Raises LoadError if the function's arrays could overflow the stack.
+        """
+        self.function.array_words += length
+        if 8 * self.function.array_words > MAX_FRAME_BYTES:
+            raise LoadError(
+                f"an action or property needs more than {MAX_FRAME_BYTES >> 20} MiB for its copies of large values",
+                hint="lower the size of the largest map or sequence, or update its entries in place",
+            )
         return self._alloca(f"[{length} x {kind}]")
 
     def _alloca(self, kind: str) -> Value:
@@ -252,11 +264,6 @@ class LLVMBuilder:
     def store_at(self, base: Value, index: Value | int, value: Value) -> None:
         """Emit `base[index] = value`, using the value's type as the element type."""
         self.store(value, self.gep(base, index, value.type))
-
-    def copy_words(self, target: Value, source: Value, count: int) -> None:
-        """Emit an unrolled copy of `count` 64-bit words."""
-        for word in range(count):
-            self.store_at(target, word, self.load_at(source, word))
 
     # --- single instructions
 

@@ -56,6 +56,7 @@ class Function:
         self.internal = False
         self.attributes: list[str] = []
         self.allocas: list[str] = []
+        self.array_words = 0
         self.blocks: list[BasicBlock] = []
         module.functions[name] = self
 

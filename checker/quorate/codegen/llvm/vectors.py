@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I1, VOID, Value
+from quorate.codegen.llvm.words import WordArray, is_unrolled
 
 
 def add_words(b: LLVMBuilder, sums: Value, addends: Value, count: int) -> None:
@@ -26,6 +27,13 @@ def add_words(b: LLVMBuilder, sums: Value, addends: Value, count: int) -> None:
 
 def copy_and_compare(b: LLVMBuilder, source: Value, compared: Value, target: Value, count: int) -> Value:
     """Copy `count` words to both `compared` and `target`; return an i1 that is true if `compared` changed."""
+    if not is_unrolled(count):
+        words = WordArray.load(b, source, count)
+        is_same = words.equals(WordArray.load(b, compared, count))
+        with b.if_(b.not_(is_same)):
+            words.store(compared)
+        words.store(target)
+        return b.not_(is_same)
     kind = f"<{count} x i64>"
     return b.call_intrinsic(
         f"copy_and_compare.{count}",

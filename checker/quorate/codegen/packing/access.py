@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
+from quorate.codegen.llvm.words import copy_words, fill_words
 from quorate.codegen.packing.layout import (
     WORD,
     StateLayout,
@@ -22,7 +23,6 @@ from quorate.codegen.packing.layout import (
     payload_offset,
     width,
     word_count,
-    word_masks,
 )
 from quorate.language.types import BoolType, IntType, MapType, OptionType, RecordType, SeqType, Type, UnionType
 
@@ -36,12 +36,6 @@ class PackedRef:
     address: Value
     shift: Value | int = 0
     shared: bool = False
-
-    @property
-    def word_widths(self) -> list[tuple[int, int]]:
-        """The (word index, number of bits used) pairs of a wide value."""
-        total_bits = occupied_bits(self.type) if self.shared else word_count(self.type) * WORD
-        return [(word, bits.bit_length()) for word, bits in word_masks(0, total_bits).items()]
 
 
 def state_var_ref(b: LLVMBuilder, layout: StateLayout, name: str, kind: Type, state: Value) -> PackedRef:
@@ -65,8 +59,7 @@ class MemoryEmitter:
     def allocate_zeroed(self, kind: Type) -> PackedRef:
         """Allocate stack memory for a value, and zero it each time execution reaches this point."""
         ref = self.allocate(kind)
-        for word in range(word_count(kind)):
-            self.b.store_at(ref.address, word, i64(0))
+        fill_words(self.b, ref.address, word_count(kind))
         return ref
 
     def spill(self, kind: Type, value: Value) -> PackedRef:
@@ -81,19 +74,23 @@ class MemoryEmitter:
         """Load the value at `ref` and return it in register form."""
         if ref.shared:
             copy = self.allocate(ref.type)
-            for word, bits in ref.word_widths:
-                self.b.store_at(copy.address, word, self.load_bits(self.b.gep(ref.address, word), 0, bits))
+            last, bits = divmod(occupied_bits(ref.type), WORD)
+            copy_words(self.b, copy.address, ref.address, last)
+            self.b.store_at(copy.address, last, self.load_bits(self.b.gep(ref.address, last), 0, bits))
             return copy.address
         if not is_narrow(ref.type):
             return ref.address
         return self.from_code(ref.type, self.load_bits(ref.address, ref.shift, width(ref.type)))
 
     def store(self, ref: PackedRef, value: Value) -> None:
-        if not is_narrow(ref.type):
-            for word, bits in ref.word_widths:
-                self.store_bits(self.b.gep(ref.address, word), 0, bits, self.b.load_at(value, word))
-            return
-        self.store_bits(ref.address, ref.shift, width(ref.type), self.to_packed(ref.type, value))
+        if is_narrow(ref.type):
+            self.store_bits(ref.address, ref.shift, width(ref.type), self.to_packed(ref.type, value))
+        elif ref.shared:
+            last, bits = divmod(occupied_bits(ref.type), WORD)
+            copy_words(self.b, ref.address, value, last)
+            self.store_bits(self.b.gep(ref.address, last), 0, bits, self.b.load_at(value, last))
+        else:
+            copy_words(self.b, ref.address, value, word_count(ref.type))
 
     def clear(self, ref: PackedRef) -> None:
         """Zero all bits of the value at `ref`."""

@@ -7,15 +7,16 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from quorate.codegen.packing.layout import (
-    WORD,
     StateLayout,
     cell_layout,
     field_offset,
     header_bits,
     is_narrow,
+    join_words,
     occupied_bits,
     payload_offset,
     slot_type,
+    split_words,
 )
 from quorate.language.processes.declarations import DONE, ProcessLabel
 from quorate.language.state import State
@@ -130,11 +131,11 @@ class StateCodec:
     def encode(self, state: State) -> tuple[int, ...]:
         variables = zip(self._variables, state._ranked_values, strict=True)
         packed = _join_bits((self._layout.offsets[name], encode(kind, value)) for (name, kind), value in variables)
-        return tuple(packed >> i * WORD & ((1 << WORD) - 1) for i in range(self._layout.words))
+        return split_words(packed, self._layout.words)
 
     def decode(self, state_words: Sequence[int], types: Any) -> State:
         """Unpack a state from its words. `types` maps the model's variable names to their types."""
-        packed = sum(word << i * WORD for i, word in enumerate(state_words))
+        packed = join_words(state_words)
         offsets = self._layout.offsets
         return State(types, tuple(decode_at(kind, packed, offsets[name]) for name, kind in self._variables))
 
@@ -147,7 +148,7 @@ class StateCodec:
         return next((index for index in terminal if not self._is_terminated(tuple(state_words(index)))), None)
 
     def _all_processes_done(self, state_words: tuple[int, ...]) -> bool:
-        packed = sum(word << i * WORD for i, word in enumerate(state_words))
+        packed = join_words(state_words)
         values = (decode_at(kind, packed, self._layout.offsets[name]) for name, kind in self._program_counters)
         counters = [pc for value in values for pc in (value.values() if isinstance(value, MapValue) else [value])]
         return all(pc == DONE for pc in counters)

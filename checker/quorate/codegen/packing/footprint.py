@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
+from quorate.codegen.packing.layout import StateLayout, occupied_bits, split_words
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import RecordType, SetType, UnionType
@@ -24,8 +24,7 @@ def bits_read(part: Any, system: ir.System, layout: StateLayout) -> dict[int, in
             bits |= (1 << message.cardinality) - 1 << first
     for name, kind in (system.variables[index] for index in +uses):
         bits |= (1 << occupied_bits(kind)) - 1 << layout.offsets[name]
-    masks = {word: bits >> WORD * word & (1 << WORD) - 1 for word in range(layout.words)}
-    return {word: mask for word, mask in masks.items() if mask}
+    return {word: mask for word, mask in enumerate(split_words(bits, layout.words)) if mask}
 
 
 def _message_type_read(node: Any) -> tuple[int, UnionType, RecordType] | None:

@@ -8,6 +8,8 @@ use the spare bits in the last word of a wide set.
 from __future__ import annotations
 
 import functools
+import struct
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -34,6 +36,10 @@ if TYPE_CHECKING:
     from quorate.codegen.llvm.builder import LLVMBuilder
 
 WORD = 64
+MAX_STATE_BYTES = 256 << 10
+"""The size limit of a packed state. Compiled code keeps several states on the stack."""
+BUFFER_WORDS = 1 << 20
+"""The size in words up to which a buffer of states holds its usual number of them."""
 
 
 class TypeTooWide(LoadError):  # noqa: N818 - the name describes the problem
@@ -105,8 +111,23 @@ def occupied_bits(kind: Type) -> int:
 
 def word_masks(first: int, count: int) -> dict[int, int]:
     """Split the range of `count` bits starting at bit `first` into a mask per word index."""
-    mask = (1 << count) - 1 << first
-    return {word: mask >> word * WORD & (1 << WORD) - 1 for word in range(first // WORD, -(-(first + count) // WORD))}
+    end = first + count
+    masks = {}
+    for word in range(first // WORD, -(-end // WORD)):
+        low = max(0, first - word * WORD)
+        high = min(WORD, end - word * WORD)
+        masks[word] = (1 << high) - (1 << low)
+    return masks
+
+
+def split_words(packed: int, count: int) -> tuple[int, ...]:
+    """Split an integer into `count` words, the least significant first, in linear time."""
+    return struct.unpack(f"<{count}Q", packed.to_bytes(8 * count, "little"))
+
+
+def join_words(words: Sequence[int]) -> int:
+    """Combine words into one integer; the inverse of `split_words`."""
+    return int.from_bytes(struct.pack(f"<{len(words)}Q", *words), "little")
 
 
 # -- bit offsets of components, counted from the lowest bit of the value's first word
@@ -260,9 +281,40 @@ class StateLayout:
         return word_masks(self.offsets[name], occupied_bits(kind))
 
 
+def buffer_capacity(usual: int, words: int) -> int:
+    """Return how many states of `words` words a buffer holds: the `usual` number, or fewer if the states are wide."""
+    return min(usual, max(1, BUFFER_WORDS // words))
+
+
+def _min_bits(kind: Type) -> int:
+    """Return a lower bound of the bits that a value occupies, without computing its codes."""
+    match kind:
+        case MapType() | SeqType() | SetType() | BagType():
+            cell, count = _cell_type_and_count(kind)
+            return count * _min_bits(cell)
+        case RecordType():
+            return sum(map(_min_bits, kind.fields.values()))
+        case OptionType() | UnionType():
+            return max(map(_min_bits, kind.parts), default=0)
+    return width(kind)
+
+
+def _require_state_size(variables: tuple[tuple[str, Type], ...], size: int) -> None:
+    if size > MAX_STATE_BYTES:
+        largest = max(variables, key=lambda variable: _min_bits(variable[1]))[0]
+        raise TypeTooWide(
+            f"a state needs at least {size:,} bytes; the limit is {MAX_STATE_BYTES:,}",
+            hint=f"lower the size of {largest}, the largest variable",
+        )
+
+
 def state_layout(variables: tuple[tuple[str, Type], ...]) -> StateLayout:
-    """Lay out a model's variables in a packed state. Raise TypeTooWide if a type has no packed encoding."""
+    """Lay out a model's variables in a packed state. Raise TypeTooWide if a type has no packed encoding or the state
+    exceeds `MAX_STATE_BYTES`."""
+    # The exact layout computes with integers as long as the state, so rule out a huge state first.
+    _require_state_size(variables, sum(_min_bits(kind) for _, kind in variables) // 8)
     offsets, size = _pack_fields(variables, share_words=True)
+    _require_state_size(variables, 8 * size)
     narrow_words = {offsets[name] // WORD for name, kind in variables if is_narrow(kind)}
     padded = [(name, kind) for name, kind in variables if not is_narrow(kind) and occupied_bits(kind) % WORD]
     shared = frozenset(name for name, kind in padded if offsets[name] // WORD + word_count(kind) - 1 in narrow_words)

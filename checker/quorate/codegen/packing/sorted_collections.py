@@ -12,6 +12,7 @@ from functools import reduce
 
 from quorate.codegen.llvm.builder import MutableLocal, begin_function
 from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, bool_constant, i64
+from quorate.codegen.llvm.words import WordArray, each_word
 from quorate.codegen.packing.access import MemoryEmitter, PackedRef
 from quorate.codegen.packing.layout import TypeTooWide, cell_layout, is_narrow, slot_type, word_count
 from quorate.host.digest import digest
@@ -38,10 +39,7 @@ class SortedSlotEmitter(MemoryEmitter):
         b = self.b
         if is_narrow(kind):
             return b.icmp_unsigned("==", left, right)
-        same = bool_constant(True)
-        for word in range(word_count(kind)):
-            same = b.and_(same, b.icmp_unsigned("==", b.load_at(left, word), b.load_at(right, word)))
-        return same
+        return WordArray.load(b, left, word_count(kind)).equals(WordArray.load(b, right, word_count(kind)))
 
     def less_than(self, kind: Type, left: Value, right: Value) -> Value:
         """Emit a test that `left` precedes `right` in the order of their type."""
@@ -76,7 +74,9 @@ class SortedSlotEmitter(MemoryEmitter):
                     self._compare(field, *pair, is_less, done)
             case SetType(capacity=None):
                 # The greatest element in which the sets differ decides the order.
-                for word in reversed(range(word_count(kind))):
+                last = word_count(kind) - 1
+                for index in each_word(b, word_count(kind)):
+                    word = last - index if isinstance(index, int) else b.sub(i64(last), index)
                     self._compare_words(b.load_at(left, word), b.load_at(right, word), is_less, done)
             case MapType():
                 self._compare_cells(left_ref, right_ref, i64(kind.key_type.cardinality), is_less, done)

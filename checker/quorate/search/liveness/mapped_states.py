@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from quorate.codegen.kernel import Kernel, build_kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job
-from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
+from quorate.codegen.packing.layout import WORD, StateLayout, buffer_capacity, occupied_bits
 from quorate.compiler.refinement_mapping import MAPPED_PREFIX, compile_mapping
 from quorate.data.errors import Span
 from quorate.language.model import Model
@@ -62,8 +62,9 @@ class StateMapper:
         _copy_variables(self.copied, states, mapped)
         if not self.outputs:
             return mapped
-        for first in range(0, len(states), STATES_PER_CHUNK):
-            chunk = states[first : first + STATES_PER_CHUNK]
+        chunk_size = buffer_capacity(STATES_PER_CHUNK, self.kernel.layout.words)
+        for first in range(0, len(states), chunk_size):
+            chunk = states[first : first + chunk_size]
             combined = np.zeros((len(chunk), self.kernel.layout.words), np.uint64)
             _copy_variables(self.inputs, chunk, combined)
             results, count = self._run_kernel(combined)

@@ -12,13 +12,13 @@ from itertools import pairwise
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I64, POINTER, VOID, Module, Value, bool_constant, i64
+from quorate.codegen.llvm.words import WordArray, copy_words, each_word
 from quorate.codegen.packing.access import state_var_ref
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import count_permutations, node_offsets
 from quorate.search.symmetry.signature_tables_codegen import TableSignatureEmitter
 from quorate.search.symmetry.transposition_codegen import TranspositionEmitter
-from quorate.search.visited_set_codegen import emit_states_equal, load_state
 
 MAX_ORDERS = math.factorial(8)
 """The maximum number of permutations of tied nodes to try for one state."""
@@ -93,8 +93,7 @@ class _CanonicalizerEmitter:
         return target
 
     def copy_state(self, b: LLVMBuilder, source: Value, target: Value) -> None:
-        for word in range(self.stride):
-            b.store_at(target, word, b.load_at(source, word))
+        copy_words(b, target, source, self.stride)
 
     # -- permutations of tied nodes
 
@@ -132,7 +131,7 @@ class _CanonicalizerEmitter:
 
     def _update_minimum(self, b: LLVMBuilder, state: Value, best: Value, hits: Value) -> None:
         with b.region("compared") as done:
-            for word in range(self.layout.words):
+            for word in each_word(b, self.layout.words):
                 candidate, minimum = b.load_at(state, word), b.load_at(best, word)
                 with b.if_(b.icmp_unsigned("<", candidate, minimum)):
                     self.copy_state(b, state, best)
@@ -223,8 +222,8 @@ class _CanonicalizerEmitter:
                 with b.if_(b.icmp_unsigned("==", changed.get(), i64(0))):
                     swapped = self.clone_state(b, state)
                     self.transpose(b, swapped, b.sub(i, i64(1)))
-                    old, new = (load_state(b, address, i64(0), self.layout.words) for address in (state, swapped))
-                    changed.set(b.zext(b.not_(emit_states_equal(b, old, new)), I64))
+                    old, new = (WordArray.load(b, address, self.layout.words) for address in (state, swapped))
+                    changed.set(b.zext(b.not_(old.equals(new)), I64))
             with b.if_else(b.icmp_unsigned("==", changed.get(), i64(0))) as (symmetric, asymmetric):
                 with symmetric:
                     stabilizer.set(b.mul(stabilizer.get(), perms.get()))

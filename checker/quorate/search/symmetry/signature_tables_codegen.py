@@ -14,6 +14,7 @@ from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.llvm.vectors import add_words
+from quorate.codegen.llvm.words import as_value, each_word
 from quorate.codegen.packing.layout import WORD, StateLayout, width
 from quorate.codegen.property_memo import emit_table_hash
 from quorate.codegen.set_masks import is_enumerable
@@ -78,9 +79,9 @@ class TableSignatureEmitter(SignatureEmitter):
                 bits, keys = width(kind.value_type), kind.key_type.cardinality
                 table = self._table(salt, keys << bits, lambda inner, row: _fill_map(inner, row, kind, salt))
                 entries = self.spill(kind, value)
-                for key in range(keys):
-                    cell = self.cell_ref(entries, i64(key))
-                    self._add_row(table, b.add(self.load_bits(cell.address, cell.shift, bits), i64(key << bits)))
+                for key in map(as_value, each_word(b, keys)):
+                    cell = self.cell_ref(entries, key)
+                    self._add_row(table, b.add(self.load_bits(cell.address, cell.shift, bits), b.shl(key, i64(bits))))
             case MapType() if self._fits_cache_key(width(kind.value_type) + kind.key_type.cardinality.bit_length()):
                 entries = self.spill(kind, value)
                 with b.for_range(0, kind.key_type.cardinality) as rank:

@@ -8,6 +8,7 @@ from quorate.codegen.collections import CollectionEmitter
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import has_initializer, table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
+from quorate.codegen.llvm.words import each_word
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_type, width, word_count
 from quorate.host.digest import digest
@@ -16,6 +17,8 @@ from quorate.search.symmetry.permutations import symmetric_node_types, transpose
 
 MAX_DELTA_SWAPS = 24
 """A bitset that needs more delta swaps than this is permuted element by element."""
+MAX_UNROLLED_SWAPS = 64
+"""A map in which more pairs of entries trade places is permuted in a loop."""
 
 
 class TranspositionEmitter(CollectionEmitter):
@@ -80,9 +83,18 @@ class TranspositionEmitter(CollectionEmitter):
     def _transpose_map(self, lvalue: PackedRef) -> None:
         """Emit code that moves a map's entries to their transposed keys, then transposes their values."""
         kind: Any = lvalue.type
-        for rank, image in enumerate(transposed_ranks(kind.key_type, self.node, self.first)):
-            if rank < image:
-                self._swap_cells(*(self.cell_ref(lvalue, i64(key)) for key in (rank, image)))
+        b = self.b
+        images = enumerate(transposed_ranks(kind.key_type, self.node, self.first))
+        swaps = [(rank, image) for rank, image in images if rank < image]
+        if len(swaps) <= MAX_UNROLLED_SWAPS:
+            for swap in swaps:
+                self._swap_cells(*(self.cell_ref(lvalue, i64(key)) for key in swap))
+        else:
+            table = self._rank_table(kind.key_type)
+            with b.for_range(0, kind.key_type.cardinality, hint="short") as rank:
+                image = b.load_at(table, rank)
+                with b.if_(b.icmp_unsigned("<", rank, image)):
+                    self._swap_cells(self.cell_ref(lvalue, rank), self.cell_ref(lvalue, image))
         if self.node in symmetric_node_types(kind.value_type):
             with self.b.for_range(0, kind.key_type.cardinality) as key:
                 self.transpose(self.cell_ref(lvalue, key))
@@ -95,7 +107,7 @@ class TranspositionEmitter(CollectionEmitter):
             self.store_bits(left.address, left.shift, bits, values[1])
             self.store_bits(right.address, right.shift, bits, values[0])
             return
-        for word in range(word_count(left.type)):
+        for word in each_word(b, word_count(left.type)):
             saved = b.load_at(left.address, word)
             b.store_at(left.address, word, b.load_at(right.address, word))
             b.store_at(right.address, word, saved)
