@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
-from quorate.codegen.packing.layout import buffer_capacity
+from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.host.memory import zeroed_array
 from quorate.search.recent_state_cache import RecentStateCache
 

@@ -14,7 +14,8 @@ import numpy as np
 import numpy.typing as npt
 
 from quorate.analyses.disk_search.sorted_arrays import ArrayOps, StateArray
-from quorate.codegen.packing.layout import cell_layout, occupied_bits, split_words, state_layout
+from quorate.codegen.packing.buffers import split_words
+from quorate.codegen.packing.layout import cell_layout, occupied_bits, state_layout
 from quorate.host.digest import digest
 from quorate.language.types import MapType, Type
 

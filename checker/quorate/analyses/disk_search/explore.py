@@ -16,7 +16,7 @@ from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import SearchDirectory
 from quorate.analyses.disk_search.task_kernel import TaskConfig, code_digest, write_model_file
 from quorate.analyses.disk_search.task_runner import WorkersLost
-from quorate.codegen.packing.layout import buffer_capacity
+from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft

@@ -19,7 +19,7 @@ import numpy as np
 
 from quorate.analyses.disk_search.disjointness_filter import NO_PROFILES, ProfileSet
 from quorate.analyses.disk_search.sorted_arrays import PAGE_PADDING, ArrayOps, IndexArray, PackedState, StateArray
-from quorate.codegen.packing.layout import buffer_capacity
+from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.data.errors import QuorateError
 
 MAGIC = b"quorate1"

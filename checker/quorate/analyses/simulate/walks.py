@@ -20,7 +20,7 @@ from quorate.analyses.simulate.walks_codegen import WalkField, compile_walk_kern
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
-from quorate.codegen.packing.layout import buffer_capacity
+from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.search.bfs import Violation
 
 WALKS_PER_BLOCK = 1024

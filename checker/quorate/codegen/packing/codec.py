@@ -6,17 +6,16 @@ import functools
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.packing.layout import (
     StateLayout,
     cell_layout,
     field_offset,
     header_bits,
     is_narrow,
-    join_words,
     occupied_bits,
     payload_offset,
     slot_type,
-    split_words,
 )
 from quorate.language.processes.declarations import DONE, ProcessLabel
 from quorate.language.state import State

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from quorate.codegen.packing.layout import StateLayout, occupied_bits, split_words
+from quorate.codegen.packing.buffers import split_words
+from quorate.codegen.packing.layout import StateLayout, occupied_bits
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import RecordType, SetType, UnionType

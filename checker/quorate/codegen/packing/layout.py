@@ -8,8 +8,6 @@ use the spare bits in the last word of a wide set.
 from __future__ import annotations
 
 import functools
-import struct
-from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -38,8 +36,6 @@ if TYPE_CHECKING:
 WORD = 64
 MAX_STATE_BYTES = 256 << 10
 """The size limit of a packed state. Compiled code keeps several states on the stack."""
-BUFFER_WORDS = 1 << 20
-"""The size in words up to which a buffer of states holds its usual number of them."""
 
 
 class TypeTooWide(LoadError):  # noqa: N818 - the name describes the problem
@@ -118,16 +114,6 @@ def word_masks(first: int, count: int) -> dict[int, int]:
         high = min(WORD, end - word * WORD)
         masks[word] = (1 << high) - (1 << low)
     return masks
-
-
-def split_words(packed: int, count: int) -> tuple[int, ...]:
-    """Split an integer into `count` words, the least significant first, in linear time."""
-    return struct.unpack(f"<{count}Q", packed.to_bytes(8 * count, "little"))
-
-
-def join_words(words: Sequence[int]) -> int:
-    """Combine words into one integer; the inverse of `split_words`."""
-    return int.from_bytes(struct.pack(f"<{len(words)}Q", *words), "little")
 
 
 # -- bit offsets of components, counted from the lowest bit of the value's first word
@@ -279,11 +265,6 @@ class StateLayout:
     def masks(self, name: str, kind: Type) -> dict[int, int]:
         """Return the bits that a variable occupies, as a mask per word index."""
         return word_masks(self.offsets[name], occupied_bits(kind))
-
-
-def buffer_capacity(usual: int, words: int) -> int:
-    """Return how many states of `words` words a buffer holds: the `usual` number, or fewer if the states are wide."""
-    return min(usual, max(1, BUFFER_WORDS // words))
 
 
 def _min_bits(kind: Type) -> int:

@@ -11,7 +11,8 @@ from numpy.typing import NDArray
 
 from quorate.codegen.kernel import Kernel, build_kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job
-from quorate.codegen.packing.layout import WORD, StateLayout, buffer_capacity, occupied_bits
+from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
 from quorate.compiler.refinement_mapping import MAPPED_PREFIX, compile_mapping
 from quorate.data.errors import Span
 from quorate.language.model import Model

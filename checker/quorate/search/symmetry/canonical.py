@@ -12,7 +12,8 @@ from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
-from quorate.codegen.packing.layout import buffer_capacity, state_layout
+from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.codegen.packing.layout import state_layout
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import count_permutations, node_offsets
 
