@@ -46,6 +46,14 @@ def test_correction_concerns_only_models_with_the_feature():
     assert correction_names(find_model("shop.py:Atomic")()) == ("transactions",)
 
 
+def test_correction_of_inheritance_concerns_only_bases_with_different_lists():
+    disks = find_model("raft:Disks")
+    both = type("Both", (disks, find_model("raft:ReadsBeforeItCommits")), {})
+    with_mixin = type("WithMixin", (type("Mixin", (), {}), disks), {})
+    assert correction_names(both()) == ("bases",)
+    assert correction_names(with_mixin()) == ()
+
+
 def test_search_with_crashed_timers_from_1_0_0_is_refused_and_kept(quorate):
     folder = Path("saved/searches/watchdog-crash")
     before = {path.name: path.read_bytes() for path in folder.iterdir() if path.name != "lock"}

@@ -49,10 +49,20 @@ def _contains_timer(declared: Declaration) -> bool:
     return isinstance(declared, Timer) or any(map(_contains_timer, nested_declarations(declared)))
 
 
+def _inherits_several_lists(model: Model) -> bool:
+    if all(len(base.__bases__) < 2 for base in type(model).__mro__):
+        return False
+    # Most models have one base, so `inheritance` is imported lazily.
+    from quorate.language.inheritance import inherits_several_lists
+
+    return inherits_several_lists(type(model))
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
     Correction("crashed-timers", "1.0.0", "the timers of crashed nodes", _has_timers_and_crashes, forces_restart=True),
+    Correction("bases", "1.0.0", "inheritance from several bases", _inherits_several_lists, forces_restart=False),
 )
 
 

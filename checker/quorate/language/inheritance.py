@@ -54,6 +54,15 @@ def merge_inherited_lists(model: Any) -> None:
         setattr(model, attribute, merged)
 
 
+def inherits_several_lists(model: type) -> bool:
+    """Return True if a class, or one that it extends, has two bases that list different properties or fairness."""
+    return any(
+        len({tuple(map(id, _list_entries(base, attribute))) for base in _independent_bases(owner)} - {()}) > 1
+        for owner in model.__mro__
+        for attribute in LIST_ATTRIBUTES
+    )
+
+
 def _independent_bases(model: type) -> list[type]:
     """Return the direct bases of a class, without those that another base already extends."""
     bases = model.__bases__
