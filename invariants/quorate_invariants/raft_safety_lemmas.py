@@ -243,9 +243,13 @@ def leaders_hold_whole_log(m: Any) -> bool:
 @invariant(uses=["leaders_hold_whole_log", "leader_terms_are_won"])
 def matches_were_held(m: Any) -> bool:
     """A server has held, in the leader's term, every entry up to the leader's matchIndex for it."""
-    return all(
-        m.match_index[i][j] <= (m.held[j][m.term[i]] if is_leader(m, i) else 0) for i in m.Server for j in m.Server
-    )
+    return all(m.match_index[i][j] <= m.held[j][m.term[i]] for i in m.Server for j in m.Server if is_leader(m, i))
+
+
+@invariant(uses=[])
+def only_leaders_have_matches(m: Any) -> bool:
+    """A server that is not a leader has no matchIndex. The proof does without this if a new leader resets them."""
+    return all(m.match_index[i][j] == 0 for i in m.Server for j in m.Server if not is_leader(m, i))
 
 
 @invariant(
@@ -594,6 +598,7 @@ ALL = [
     candidates_have_open_entries,
     holders_keep_open_entries,
     matches_were_held,
+    only_leaders_have_matches,
     leaders_hold_whole_log,
     held_within_term_log,
     call_values_match,

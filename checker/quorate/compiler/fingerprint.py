@@ -127,11 +127,14 @@ class Fingerprinter:
     def _summarize(self, function: FunctionType) -> _FunctionSummary:
         """Analyze a function's source, once for all the actions and properties that use it."""
         if function not in self._summaries:
-            source = self.sources.function(function)
+            source = self._source(function)
             attributes = [node.attr for node in self._nodes(source) if isinstance(node, ast.Attribute)]
             values = [*self._resolve_names(source), *self._default_values(function)]
             self._summaries[function] = _FunctionSummary(_dump_ast(source.tree), attributes, values)
         return self._summaries[function]
+
+    def _source(self, function: FunctionType) -> SourceFunction:
+        return self.sources.function(function)
 
     def _nodes(self, source: SourceFunction) -> Iterable[ast.AST]:
         """Yield the nodes of a function whose names are part of its fingerprint, in breadth-first order."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
+from quorate.data.obligations import CompleteSearch, Diagnosis
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
 from quorate.data.reasons.coverage_warnings import CoverageWarning
@@ -413,12 +414,13 @@ class ProofBound:
 @dataclass(frozen=True)
 class PossibleFailure:
     """A failure of an action that a proof does not exclude. `kind` is as in `Fault`, or "unknown". `variable` names a
-    collection whose capacity the proof does not encode."""
+    collection whose capacity the proof does not encode. `in_history` is true if a history update is what may fail."""
 
     action: str
     kind: str
     span: Span | None = None
     variable: str | None = None
+    in_history: bool = False
 
 
 @dataclass(frozen=True)
@@ -440,9 +442,10 @@ class ProofResult(Renderable):
     and `gaps` the obligations that z3 did not prove, in order of failure. `instance_gaps` are those of the proof at
     fixed parameter values. `is_smallest` means that the parameters are the smallest at which a search finds a
     violation. `failing` is the type of the nodes that may crash or be partitioned. `found` lists the inferred lemmas,
-    and `why_no_lemmas` explains why inference failed.
+    and `why_no_lemmas` explains why inference failed. `diagnosis` has the obligations that cause a failure among
+    the lemmas, and `complete_search` the unproved goals that a search has decided at these parameter values.
 
-    `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has examples of
+    `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has the
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
     only `check` decides. A failing step that a search finds is a violation, and the last of `properties`.
     `step_labels` has the name that reports use for each action that is a step of a database transaction.
@@ -469,6 +472,8 @@ class ProofResult(Renderable):
     step_labels: Mapping[str, str] = field(default_factory=dict)
     instance_gaps: tuple[ProofGap, ...] = ()
     scope: ProofScope = field(default_factory=ProofScope)
+    diagnosis: Diagnosis = field(default_factory=Diagnosis)
+    complete_search: CompleteSearch | None = None
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -89,6 +89,8 @@ class Model:
     _keeps_history: ClassVar[bool] = True
     # The lemmas that a search checks as properties (see `with_selected_lemmas`).
     _selected_lemmas: ClassVar[tuple[Property, ...]] = ()
+    # True for a scenario whose generated steps evaluate one of those lemmas, and may therefore read history.
+    _watches_lemma: ClassVar[bool] = False
     _class_with_history: ClassVar[type[Model]]
     # Tests whether an action type-checks. Injected by `quorate/__init__.py`, since the compiler imports this module.
     _compiles: ClassVar[Callable[[Any, Action], bool]]
@@ -651,6 +653,11 @@ def as_model_instance(model: Model | type[Model]) -> Model:
     if isinstance(model, Model):
         return model
     raise UsageError(f"{model!r} is not a model", hint="pass a subclass of quorate.Model, or an instance of one")
+
+
+def declared_parameters(model: Model) -> dict[str, Param]:
+    """Return a model's parameters by name, including the implicit ones of literal node counts."""
+    return {**model.parameters(), **model._node_counts()}
 
 
 def iter_initial_states(model: Model) -> Iterator[State]:

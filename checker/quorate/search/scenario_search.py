@@ -81,6 +81,8 @@ class ScenarioRestriction:
         self.prefix = _unused_prefix(model)
         builder = ScenarioModelBuilder(model, self.pattern.calls, self.pattern.gaps, self.prefix, watched)
         cls = builder.build(at_end)
+        # The first search of a scenario watches nothing, and so has rejected any use of history by the model itself.
+        cls._watches_lemma = watched in model._selected_lemmas
         scope, self.source_path = builder.module.names, builder.module.path
         self.model = cls(**model.parameters_in_use)
         self.goals = [

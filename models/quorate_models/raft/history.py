@@ -63,14 +63,17 @@ class TermHistory(StateMachines):
         self.length[now] = k + 1
         self.held[i][now] = k + 1
 
+    def replace_log(self, j, entries):
+        """Also record that the server's log is now a prefix of its current term's log."""
+        super().replace_log(j, entries)
+        self.source[j] = self.term[j]
+
     def take_in(self, m):
         """Also record that the follower stores the term log up to the call's last entry."""
-        if not self.has_already(m):
-            self.source[m.dst] = m.term
         super().take_in(m)
         self.held[m.dst][m.term] = max(self.held[m.dst][m.term], m.prev_index + len(m.entries))
 
-    def advance_commit_index(self, i):
-        """A leader commits the highest entry that a majority stores, if it is from the current term (5.3, 5.4.2)."""
-        super().advance_commit_index(i)
-        self.counted[self.term[i]] = max(self.counted[self.term[i]], self.commit_index[i])
+    def commit_up_to(self, i, n):
+        """Also record how many entries the term's winner has committed."""
+        super().commit_up_to(i, n)
+        self.counted[self.term[i]] = max(self.counted[self.term[i]], n)

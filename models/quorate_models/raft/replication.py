@@ -82,7 +82,11 @@ class Replication(Elections):
         require(self.role[i] == self.Role.LEADER)
         agreed = max(n for n in range(len(self.log[i]) + 1) if self.replicated(i, n))
         require(agreed > self.commit_index[i] and self.may_commit(i, agreed))
-        self.commit_index[i] = agreed
+        self.commit_up_to(i, agreed)
+
+    def commit_up_to(self, i, n):
+        """Leader i commits its entries up to index n. Commit only here, so that the proof sees it."""
+        self.commit_index[i] = n
 
     def replicated(self, i, n):
         """Return whether a majority stores the leader's entries up to index n (5.3)."""
@@ -138,7 +142,11 @@ class Replication(Elections):
     def take_in(self, m):
         """Delete conflicting entries and append the missing ones, if any (5.3; figure 2, AppendEntries, 3 and 4)."""
         if not self.has_already(m):
-            self.log[m.dst] = self.log[m.dst][: m.prev_index] + m.entries
+            self.replace_log(m.dst, self.log[m.dst][: m.prev_index] + m.entries)
+
+    def replace_log(self, j, entries):
+        """Server j adopts a prefix of its leader's log. Replace a log only here, so that the proof sees it."""
+        self.log[j] = entries
 
     def has_already(self, m):
         """Return whether the receiver's log already contains every entry of the call."""

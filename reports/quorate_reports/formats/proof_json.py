@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
+from quorate.data.obligations import CompleteSearch, FailedObligation
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.parameterized import (
     ConsecutionUnproved,
@@ -38,6 +39,8 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
             *(_gap_to_data(gap, for_any=True) for gap in result.gaps),
             *(_gap_to_data(gap, for_any=False) for gap in result.instance_gaps),
         ],
+        "obligations": [obligation_to_data(obligation) for obligation in result.diagnosis.obligations],
+        "complete_search": None if result.complete_search is None else _search_to_data(result.complete_search),
         "found": [lemma_to_data(lemma) for lemma in result.found],
         "why_no_lemmas": None if result.why_no_lemmas is None else describe_failure(result.why_no_lemmas),
         **assumptions_to_data(result),
@@ -128,6 +131,28 @@ def _gap_to_data(gap: ProofGap, *, for_any: bool) -> dict[str, Any]:
         "relies_on": list(gap.lemmas) if isinstance(gap, LemmaUnproved) else [],
         "description": describe_proof_gap(gap),
     }
+
+
+def obligation_to_data(obligation: FailedObligation) -> dict[str, Any]:
+    bypass = obligation.bypass
+    return {
+        "property": obligation.property,
+        "actions": list(obligation.actions),
+        "finding": obligation.finding.value,
+        "trace": None if obligation.trace is None else trace_to_data(obligation.trace),
+        "bypassed_update": None
+        if bypass is None
+        else {
+            "variable": bypass.variable,
+            "place": _location(bypass.span),
+            "hook": bypass.hook,
+            "history": bypass.history,
+        },
+    }
+
+
+def _search_to_data(search: CompleteSearch) -> dict[str, Any]:
+    return {"properties": list(search.properties), "bounded": search.is_bounded}
 
 
 def _cti_to_data(cti: Induction) -> dict[str, Any]:

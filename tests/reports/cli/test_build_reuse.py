@@ -104,5 +104,8 @@ def test_model_is_compiled_and_searched_at_most_once(command, searches, counted,
     quorate(*command.split())
     calls = counted()
     assert any(name.endswith(".take") for *_, name in calls)
-    assert {call: count for call, count in calls.items() if count > 1} == {}
+    # The cache key of a parameterized proof needs a compilation of its own, whose site numbers are reproducible.
+    is_cached_proof = command == "prove tickets.py:Tickets"
+    allowed = {call: 2 if is_cached_proof and call[1] is False else 1 for call in calls}
+    assert {call: count for call, count in calls.items() if count > allowed[call]} == {}
     assert sum(call[-1] == "searched" for call in calls) == searches

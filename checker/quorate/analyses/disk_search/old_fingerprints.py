@@ -6,7 +6,9 @@ Such a directory is compared using the method that wrote it, and is then upgrade
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterable, Iterator
+import copy
+import dataclasses
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import FunctionType
 from typing import Any
 
@@ -19,6 +21,8 @@ from quorate.language.types import Type
 
 _FORMER_NAMES = ((property_template, "promise"), (step_property_template, "promise_of_steps"))
 """The decorators of the shipped property templates, with the names that their format-2 fingerprints contain."""
+_HOOKS = ("commit_up_to", "replace_log")
+"""The methods of the shipped Raft that its callers spelled out when these formats were written."""
 
 
 class Format3Fingerprints(Fingerprinter):
@@ -26,6 +30,55 @@ class Format3Fingerprints(Fingerprinter):
 
     def _nodes(self, source: SourceFunction) -> Iterable[ast.AST]:
         return source.nodes
+
+
+class Format3WithoutHooks(Format3Fingerprints):
+    """The format 3 fingerprints that a model had before assignments were moved into the methods of `_HOOKS`."""
+
+    def _source(self, function: FunctionType) -> SourceFunction:
+        source = super()._source(function)
+        if not any(isinstance(node, ast.Attribute) and node.attr in _HOOKS for node in source.nodes):
+            return source
+        return dataclasses.replace(source, tree=_HookInliner(self._hook_definition).visit(copy.deepcopy(source.tree)))
+
+    def _hook_definition(self, name: str) -> ast.FunctionDef | None:
+        """Return the source of a hook, unless a subclass overrides it."""
+        match [value for _, value in self._model_attributes(name)]:
+            case [FunctionType() as function]:
+                return self.sources.function(function).tree
+        return None
+
+
+class _HookInliner(ast.NodeTransformer):
+    """A replacer of each call of a hook by its body, if that is one assignment."""
+
+    def __init__(self, find_hook: Callable[[str], ast.FunctionDef | None]) -> None:
+        self.find_hook = find_hook
+
+    def visit_Expr(self, node: ast.Expr) -> ast.stmt:
+        match node.value:
+            case ast.Call(ast.Attribute(ast.Name("self") as owner, name), arguments, []) if name in _HOOKS:
+                hook = self.find_hook(name)
+            case _:
+                return node
+        if hook is None or len(hook.args.args) != 1 + len(arguments):
+            return node
+        match hook.body[ast.get_docstring(hook) is not None :]:
+            case [ast.Assign() as assignment]:
+                values = dict(zip((parameter.arg for parameter in hook.args.args), (owner, *arguments), strict=True))
+                # A free name of the hook could mean something else in its caller.
+                if all(part.id in values for part in ast.walk(assignment) if isinstance(part, ast.Name)):
+                    inlined: ast.stmt = _Substitution(values).visit(copy.deepcopy(assignment))
+                    return inlined
+        return node
+
+
+class _Substitution(ast.NodeTransformer):
+    def __init__(self, values: Mapping[str, ast.expr]) -> None:
+        self.values = values
+
+    def visit_Name(self, node: ast.Name) -> ast.expr:
+        return copy.deepcopy(self.values[node.id])
 
 
 class Format3WithoutMilestones(Format3Fingerprints):
@@ -65,6 +118,14 @@ class Format2Fingerprints(Format3WithoutMilestones):
         return []
 
 
+class Format3WithoutMilestonesOrHooks(Format3WithoutMilestones, Format3WithoutHooks):
+    """The format 3 fingerprints that a model had before both changes."""
+
+
+class Format2WithoutHooks(Format2Fingerprints, Format3WithoutHooks):
+    """The format 2 fingerprints that a model had before it got its hooks."""
+
+
 def _is_milestone(decorator: ast.expr) -> bool:
     match decorator:
         case ast.Call(func=ast.Name(id="milestone") | ast.Attribute(attr="milestone")):
@@ -73,7 +134,7 @@ def _is_milestone(decorator: ast.expr) -> bool:
 
 
 OLD_FINGERPRINTS: dict[int, tuple[type[Fingerprinter], ...]] = {
-    2: (Format2Fingerprints,),
-    3: (Format3Fingerprints, Format3WithoutMilestones),
+    2: (Format2Fingerprints, Format2WithoutHooks),
+    3: (Format3Fingerprints, Format3WithoutHooks, Format3WithoutMilestones, Format3WithoutMilestonesOrHooks),
 }
 """The methods by format. A directory resumes if any of them gives the stored key."""

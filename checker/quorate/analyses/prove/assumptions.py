@@ -9,7 +9,6 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.prove.parameterized.parametric_model import declared_parameters
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
@@ -17,7 +16,7 @@ from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
 from quorate.data.verdict import PROVED_STATUSES, Proof
 from quorate.language.declarations import Node, RecordConstant
-from quorate.language.model import Model
+from quorate.language.model import Model, declared_parameters
 from quorate.language.params import BinaryExpression, Param
 from quorate.language.types import IntType, Type
 from quorate.smt.statements import SymbolicStep
@@ -62,8 +61,7 @@ class ProofAssumptions:
 
 def unchecked_assumptions(model: Model, system: ir.System, steps: Iterable[SymbolicStep]) -> ProofAssumptions:
     """Return the assumptions of a fixed-size proof that did not try to rule out step failures."""
-    sites = ((step.action.name, system.sites[site]) for step in steps for site, _ in step.faults)
-    failures = tuple(PossibleFailure(action, site.kind, site.span) for action, site in sites)
+    failures = tuple(possible_failure(system, step.action.name, site) for step in steps for site, _ in step.faults)
     return ProofAssumptions(proof_bounds(model, system), failures, instance_scope(model))
 
 
@@ -76,8 +74,10 @@ def instance_scope(model: Model) -> ProofScope:
 def possible_failure(system: ir.System, action: str, site: int | None) -> PossibleFailure:
     """Describe a failure of `action` at one of the system's sites, or at an unknown place if `site` is None."""
     if site is None:
-        return PossibleFailure(action, "unknown")
-    return PossibleFailure(action, system.sites[site].kind, system.sites[site].span)
+        # It may be anywhere, so in a history update too.
+        return PossibleFailure(action, "unknown", in_history=True)
+    place = system.sites[site]
+    return PossibleFailure(action, place.kind, place.span, in_history=place.in_history)
 
 
 def constraint_clauses(system: ir.System) -> list[ir.PropertyIR]:

@@ -11,16 +11,12 @@ from dataclasses import replace
 from quorate.data.reasons.unproved import HistoryMayFail
 from quorate.data.results import ProofResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Proof, Proved
-from quorate.language.history.effects import history_variables
 from quorate.language.model import Model
 
 
 def require_total_history(model: Model, result: ProofResult) -> ProofResult:
     """Return the result with its proofs made inconclusive if a history update may fail."""
-    history = history_variables(type(model))
-    ordinary = [name for name in model.variables if name not in history]
-    # The prover stops at the first failure that it cannot exclude, so an ordinary one may hide another.
-    if not history or all(failure.variable in ordinary for failure in result.possible_failures):
+    if not model._has_history or not any(failure.in_history for failure in result.possible_failures):
         return result
     verdict = Inconclusive(HistoryMayFail())
 

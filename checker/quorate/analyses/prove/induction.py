@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Protocol
 
 from quorate.analyses.prove.cti import diagnose_cti, replay_trace
-from quorate.analyses.prove.queries import FiniteSolver, Query, QueryAnswer
+from quorate.analyses.prove.queries import FiniteSolver, Query, QueryAnswer, QuerySolver
 from quorate.analyses.prove.reachability import ReachableSet
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, ParameterError
@@ -185,7 +185,7 @@ class Prover:
 
     def _answer_with_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
         """Answer each query from the hypotheses that its goal declares in `uses`, and failing that from all of them."""
-        originals = {self._restrict_to_uses(query): query for query in queries}
+        originals = {self.restrict_to_uses(query): query for query in queries}
         spent: dict[Query, float] = {}
         for query, answer in pool.answers(list(originals), self.stopped):
             if query.is_exact and answer.status != "yes":
@@ -195,7 +195,7 @@ class Prover:
         for query, answer in pool.answers(list(spent), self.stopped):
             yield query, dataclasses.replace(answer, seconds=answer.seconds + spent[query])
 
-    def _restrict_to_uses(self, query: Query) -> Query:
+    def restrict_to_uses(self, query: Query) -> Query:
         """Keep only the goal and its `uses` as hypotheses. None is added, so a dropped lemma is never assumed."""
         goal = self.properties[query.goal]
         if query.kind != "step" or goal.uses is None:
@@ -272,6 +272,21 @@ class Prover:
             name = self.action_names[action]
             results.append(Preservation(name, PRESERVATION_STATUS[answer.status], answer.seconds, answer.why))
         return tuple(results)
+
+
+@dataclasses.dataclass(frozen=True)
+class FailedProof:
+    """A finished induction that did not prove all `goals`, with a factory for a solver of its queries."""
+
+    prover: Prover
+    make_solver: Callable[[], QuerySolver]
+    goals: Sequence[int]
+
+    @property
+    def has_failed_lemma(self) -> bool:
+        """True if a lemma failed, or a property that another proof relied on."""
+        gaps = self.prover.gaps
+        return any(number not in self.goals or isinstance(gap, LemmaUnproved) for number, gap in gaps.items())
 
 
 class ProofExplainer:

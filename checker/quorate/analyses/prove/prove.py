@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.assumptions import ProofAssumptions, instance_scope, proof_bounds
 from quorate.analyses.prove.failure_search import find_step_failure
 from quorate.analyses.prove.history_failures import require_total_history
-from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained_initial_states
+from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, constrained_initial_states
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
@@ -32,12 +32,13 @@ from quorate.analyses.prove.parameterized.small_instance_check import (
     find_small_violation,
 )
 from quorate.analyses.prove.proof_cache import ProofCache
-from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.analyses.prove.reachability import ReachableSet, StateSpaceCache
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError, ParameterError, did_you_mean, join_names
+from quorate.data.obligations import CompleteSearch, Diagnosis, Finding
 from quorate.data.reasons.parameterized import ProofGap
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
@@ -69,6 +70,8 @@ if TYPE_CHECKING:
 EXPLORE_SECONDS = 30.0
 OPTIONAL_PROOF_SECONDS = 120.0
 """The time limit for a parameterized proof that is attempted (`for_any`) but not required (`unbounded`)."""
+DIAGNOSIS_SECONDS = 60.0
+"""The CPU time for finding the obligations that cause a proof to fail."""
 
 
 def prove(
@@ -85,16 +88,18 @@ def prove(
     workers: int | None = None,
     explore_time: float = EXPLORE_SECONDS,
     lemma_time: float = 0.0,
+    diagnosis_time: float = DIAGNOSIS_SECONDS,
     on_progress: Callable[[str], None] | None = None,
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
 ) -> ProofResult:
     """Prove a model's invariants and step invariants by induction, for executions of any length.
 
-    `properties` names the goals (all by default). `lemmas` lists the auxiliary invariants (the model's own by default),
-    and `without` names properties to leave out. `unbounded` names parameters for which only a proof for all values
-    counts. `for_any` names parameters, such as node counts, for which such a proof is tried first; goals that remain
-    are checked at the smallest values where a search finds a violation, or else at the model's values.
+    `properties` names the goals (all properties by default; a lemma may be named too). `lemmas` lists the auxiliary
+    invariants (the model's own by default), and `without` names properties to leave out. `unbounded` names parameters
+    for which only a proof for all values counts. `for_any` names parameters, such as node counts, for which such a
+    proof is tried first; goals that remain are checked at the smallest values where a search finds a violation, or
+    else at the model's values.
 
     `k` is the maximum depth of k-induction. `query_time` and `max_time` limit one solver query and the whole call, in
     seconds; `workers` processes run the queries. A counterexample to induction is looked up among the reachable states,
@@ -102,13 +107,16 @@ def prove(
     with a work budget equal to `lemma_time` seconds on an idle machine. `on_progress` receives status messages,
     `interrupted` is polled to stop early, and `cache_dir` overrides the cache directory.
 
+    If a lemma fails, or a required parameterized proof, at most `diagnosis_time` CPU seconds go into finding the
+    obligations that cause this, and their counterexamples in small instances.
+
     The result lists the bounds that the proofs depend on. `prove` also tries to show that no step fails. If it cannot,
     the result says so, and a failure that a search finds at the given or nearby parameter values is a violation.
 
     Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown name, and InternalError
     if z3 and native Python disagree.
     """
-    started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
+    started, build = time.perf_counter(), as_build(model, cache_dir).with_selected_lemmas(properties).with_history()
     model = build.model
     goals = [prop for prop in select_properties(model, properties, temporal=False) if prop._is_provable]
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)
@@ -141,7 +149,7 @@ def prove(
             deadline, spaces,
         )  # fmt: skip
         attempt = partial(session.attempt_proof, build, unbounded, for_any, explore_time)
-        best, inference = attempt(), None
+        best, inference = session.diagnose(build, attempt(), unbounded, diagnosis_time, explore_time), None
         # No lemma leads to a required parameterized proof if a transaction cannot be encoded.
         is_hopeless = bool(unbounded) and any(TRANSACTION_REFUSAL in item.message for item in best.general.unsupported)
         if lemma_time > 0 and not is_hopeless:
@@ -172,7 +180,7 @@ def prove(
     return dataclasses.replace(
         result,
         seconds=time.perf_counter() - started,
-        is_smallest=best.build is not build,
+        is_smallest=best.build is not build and not best.is_enlarged,
         found=inferred,
         why_no_lemmas=None if inference is None else inference.failure,
         skipped=skipped,
@@ -217,9 +225,22 @@ def _failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) 
 
 
 @dataclass(frozen=True)
+class InstanceProof:
+    """The outcome of an induction at fixed parameter values."""
+
+    goals: tuple[PropertyResult, ...] = ()
+    lemmas: tuple[PropertyResult, ...] = ()
+    assumptions: ProofAssumptions = dataclasses.field(default_factory=ProofAssumptions)
+    gaps: tuple[ProofGap, ...] = ()
+    failed: FailedProof | None = None
+    complete_search: CompleteSearch | None = None
+
+
+@dataclass(frozen=True)
 class ProofAttempt:
     """The outcome of proving the goals with one set of hypotheses. `general` holds the parameterized proofs, and
-    `build` is the instance on which the remaining goals were checked."""
+    `build` is the instance on which the remaining goals were checked. `is_enlarged` means that the diagnosis chose
+    that instance, because it violates a goal."""
 
     build: ModelBuild
     general: ParameterizedResult
@@ -227,7 +248,9 @@ class ProofAttempt:
     lemma_results: tuple[PropertyResult, ...]
     verdict: Verdict
     assumptions: ProofAssumptions
-    instance_gaps: tuple[ProofGap, ...] = ()
+    instance: InstanceProof
+    diagnosis: Diagnosis = dataclasses.field(default_factory=Diagnosis)
+    is_enlarged: bool = False
 
     @property
     def ranking_key(self) -> tuple[int, int]:
@@ -252,7 +275,9 @@ class ProofAttempt:
             tried=general.parameters if len(general.goals) < len(goals) else (),
             refused=general.unsupported,
             gaps=general.gaps,
-            instance_gaps=self.instance_gaps,
+            instance_gaps=self.instance.gaps,
+            diagnosis=self.diagnosis,
+            complete_search=self.instance.complete_search,
             failing=model._failing,
             bounds=self.assumptions.bounds,
             possible_failures=self.assumptions.failures,
@@ -286,23 +311,60 @@ class ProofSession:
         for message in dict.fromkeys(item.message for item in general.unsupported):
             if TRANSACTION_REFUSAL in message:
                 self.log(message)
+        proved = {result.name for result in general.goals}
+        unproved = [prop for prop in self.goals if prop.name not in proved]
+        if (unproved or not proved) and general.parameters and not general.unsupported:
+            build = self.find_failing_instance(build, general.parameters, unproved) or build
+        return self.complete_attempt(build, general, required, explore_time)
+
+    def complete_attempt(
+        self, build: ModelBuild, general: ParameterizedResult, required: Sequence[str], explore_time: float
+    ) -> ProofAttempt:
+        """Check on `build` the goals that have no parameterized proof."""
         by_name = {result.name: result for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in by_name]
         verdict = _parameterized_verdict(general, build, self.stopped)
-        lemma_results, assumptions = general.lemmas, general.assumptions
-        gaps: tuple[ProofGap, ...] = ()
-        if unproved or not by_name:
-            if general.parameters and not general.unsupported:
-                build = self.find_failing_instance(build, general.parameters, unproved) or build
-            results, lemmas, fixed_assumptions, gaps = self.prove_instance(build, unproved, explore_time)
-            assumptions |= fixed_assumptions
-            vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), self.stopped)
-            by_name |= {result.name: result for result in results}
-            lemma_results = tuple({result.name: result for result in (*lemmas, *lemma_results)}.values())
-            verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
-            if required and isinstance(verdict, Proved):
-                verdict = Inconclusive(ProvedForInstance(str(build.model), tuple(required)))
-        return ProofAttempt(build, general, by_name, lemma_results, verdict, assumptions, gaps)
+        if by_name and not unproved:
+            return ProofAttempt(build, general, by_name, general.lemmas, verdict, general.assumptions, InstanceProof())
+        instance = self.prove_instance(build, unproved, explore_time)
+        vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), self.stopped)
+        by_name |= {result.name: result for result in instance.goals}
+        lemmas = tuple({result.name: result for result in (*instance.lemmas, *general.lemmas)}.values())
+        verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
+        if required and isinstance(verdict, Proved):
+            verdict = Inconclusive(ProvedForInstance(str(build.model), tuple(required)))
+        assumptions = general.assumptions | instance.assumptions
+        return ProofAttempt(build, general, by_name, lemmas, verdict, assumptions, instance)
+
+    def diagnose(
+        self, build: ModelBuild, attempt: ProofAttempt, required: Sequence[str], seconds: float, explore_time: float
+    ) -> ProofAttempt:
+        """Add the causes of a failure that the goals' own counterexamples to induction do not explain."""
+        general = attempt.general.failed
+        instance = attempt.instance.failed
+        if general is not None and (general.has_failed_lemma or (required and instance is None)):
+            failed, free = general, attempt.general.parameters
+        elif instance is not None and instance.has_failed_lemma:
+            failed, free = instance, ()
+        else:
+            return attempt
+        if seconds <= 0 or isinstance(attempt.verdict, Violated) or self.stopped():
+            return attempt
+        # Imported lazily because a proof that succeeds does not need it.
+        from quorate.analyses.prove.diagnosis.diagnose import diagnose
+
+        diagnosis = diagnose(failed, build, free, Deadline(seconds, self.stopped, time.process_time), self.log)
+        given = build.model.parameter_values
+        for obligation in diagnosis.obligations:
+            if obligation.finding is not Finding.FALSE or obligation.property not in attempt.goal_results:
+                continue
+            raised = {name: value for name, value in (obligation.parameters or {}).items() if given.get(name) != value}
+            # A violation at other values refutes the claim only if the claim covers them.
+            if raised and raised.keys() <= set(required):
+                larger = self.complete_attempt(build.with_parameters(raised), attempt.general, required, explore_time)
+                if isinstance(larger.verdict, Violated):
+                    return dataclasses.replace(larger, is_enlarged=True)
+        return dataclasses.replace(attempt, diagnosis=diagnosis)
 
     def find_failure(
         self, build: ModelBuild, attempt: ProofAttempt, explore_time: float
@@ -363,7 +425,12 @@ class ProofSession:
             proved = {name for name, result in attempt.goal_results.items() if isinstance(result.verdict, Proved)}
         goals = [prop for prop in self.goals if prop.name not in proved]
         is_violated = any(isinstance(result.verdict, Violated) for result in attempt.goal_results.values())
-        if not goals or is_violated or self.stopped():
+        # Lemmas with `uses` are tuned to each other, and inference cannot stand in for one that is false.
+        tuned = {prop.name for prop in self.candidates if prop.uses is not None}
+        is_broken = any(
+            item.finding is Finding.FALSE and item.property in tuned for item in attempt.diagnosis.obligations
+        )
+        if not goals or is_violated or is_broken or self.stopped():
             return None
         # Imported lazily because inference has dependencies that a plain proof does not need.
         from quorate.analyses.prove.lemmas.inference import LemmaInference
@@ -377,10 +444,8 @@ class ProofSession:
         inference.run()
         return inference
 
-    def prove_instance(
-        self, build: ModelBuild, goals: Sequence[Property], explore_time: float
-    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], ProofAssumptions, tuple[ProofGap, ...]]:
-        """Prove the goals at the model's parameter values. Return (goal results, lemma results, assumptions, gaps)."""
+    def prove_instance(self, build: ModelBuild, goals: Sequence[Property], explore_time: float) -> InstanceProof:
+        """Prove the goals at the model's parameter values."""
         prover = Prover(build, self.candidates, self.query_time, self.stopped, self.log)
         system = build.system(self.candidates)
         targets = [index for index in prover.indices if self.candidates[index] in goals]
@@ -404,7 +469,14 @@ class ProofSession:
         assumptions = ProofAssumptions()
         if has_proofs:
             assumptions = ProofAssumptions(proof_bounds(build.model, system), failures, instance_scope(build.model))
-        return assumptions.annotate_all(results), assumptions.annotate_all(lemma_results), assumptions, gaps
+        return InstanceProof(
+            assumptions.annotate_all(results),
+            assumptions.annotate_all(lemma_results),
+            assumptions,
+            gaps,
+            failed=None if all_proved else FailedProof(prover, prover.make_solver, targets),
+            complete_search=_complete_search(results, explainer.reachable),
+        )
 
     def never_fails(self, build: ModelBuild, explore_time: float) -> bool:
         """Return True if a search visits all reachable states and no step fails."""
@@ -414,6 +486,22 @@ class ProofSession:
             return self.spaces.reachable(build, seconds, MAX_INSTANCE_STATES).never_fails
         except LoadError:
             return False
+
+
+def _complete_search(results: Sequence[PropertyResult], reachable: ReachableSet | None) -> CompleteSearch | None:
+    """Return the unproved goals that hold in all reachable states, if the search for a CTI has visited them all."""
+    if reachable is None or not any(result.proof is not None and result.proof.cti is not None for result in results):
+        return None
+    searched = {prop.name for prop in reachable.properties}
+    unproved = [result.name for result in results if isinstance(result.verdict, Inconclusive)]
+    try:
+        if not reachable.never_fails:
+            return None
+        holding = tuple(name for name in unproved if name in searched and reachable.violation_trace(name) is None)
+    except LoadError:
+        return None
+    stats = reachable.search.stats
+    return CompleteSearch(holding, is_bounded=any(stats.cuts) or any(stats.dropped)) if holding else None
 
 
 def _parameterized_verdict(general: ParameterizedResult, build: ModelBuild, stopped: Callable[[], bool]) -> Verdict:

@@ -60,7 +60,8 @@ class QueryAnswer:
     """The outcome of a query. `status` is "yes" (with the hypotheses used in `core`), "no" (with a shortest
     counterexample in `states`, as plain data) or "unknown" (with the reason in `why`).
 
-    For "no failure", `site` is where the action may fail, and `~n` in the core denotes constraint clause `n`.
+    For "no failure", `sites` are all the places where the action may fail, and `core` has the hypotheses that rule out
+    the others. None denotes an unknown place, and `~n` in the core denotes constraint clause `n`.
     """
 
     status: str
@@ -68,7 +69,7 @@ class QueryAnswer:
     core: tuple[int, ...] = ()
     states: tuple[Mapping[str, Any], ...] = ()
     why: InconclusiveReason | None = None
-    site: int | None = None
+    sites: tuple[int | None, ...] = ()
 
 
 class QuerySolver(Protocol):
@@ -82,8 +83,12 @@ class QuerySolver(Protocol):
 class FiniteSolver:
     """The query solver for a model at fixed parameter values, based on the bit-vector encoding."""
 
-    def __init__(self, build: ModelBuild, properties: Sequence[Property], initial: Sequence[State]) -> None:
-        self.encoding, self.initial_states = ModelEncoding(build, properties), initial
+    def __init__(
+        self, build: ModelBuild, properties: Sequence[Property], initial: Sequence[State], *, with_steps: bool = True
+    ) -> None:
+        """Without `with_steps`, an action is encoded on first use, and raises CannotEncode then."""
+        self.encoding = ModelEncoding(build, properties, with_steps=with_steps)
+        self.initial_states = initial
         self._states = {0: self.encoding.pre_state}
         self._steps: dict[int, SymbolicStep] = dict(enumerate(self.encoding.action_steps))
         self._property_cache: dict[tuple[int, int], BoolTerm] = {
@@ -224,19 +229,28 @@ class FiniteSolver:
         return QueryAnswer("no", time.perf_counter() - started, states=states)
 
     def _check_no_failure(self, query: Query, started: float) -> QueryAnswer:
-        state, faults = self.state_at(0), self.step_at(query.action, 0).faults
-        fails = or_(*(condition for _, condition in faults))
-        if fails is False:
-            return QueryAnswer("yes", 0.0)
+        """Find the sites at which an action may fail, one per solver call, until the rest are ruled out."""
+        state = self.state_at(0)
+        remaining = list(self.step_at(query.action, 0).faults)
         labels = {index: z3.Bool(f"hypothesis{index}") for index in query.hypotheses}
-        assumed = (implies(label, self.holds_at(index, 0)) for index, label in labels.items())
-        solver = self.new_solver(query)
-        solver.set("rlimit", NO_FAILURE_RLIMIT)
-        self.add(solver, state.well_typed, self.encoding.encode_constraints(state.values), fails, *assumed)
-        status = validity_status(solver.check(*labels.values()))
-        core = self._minimize_core(solver, labels, started) if status == "yes" else ()
-        site = next(site for site, fails in faults if model_bool(fails, solver.model())) if status == "no" else None
-        return QueryAnswer(status, time.perf_counter() - started, core, why=unknown_reason(solver, status), site=site)
+        assumed = [implies(label, self.holds_at(index, 0)) for index, label in labels.items()]
+        constraints = self.encoding.encode_constraints(state.values)
+        sites: list[int] = []
+        core: tuple[int, ...] = ()
+        while (fails := or_(*(condition for _, condition in remaining))) is not False:
+            solver = self.new_solver(query)
+            solver.set("rlimit", NO_FAILURE_RLIMIT)
+            self.add(solver, state.well_typed, constraints, fails, *assumed)
+            status = validity_status(solver.check(*labels.values()))
+            if status == "unknown":
+                why = unknown_reason(solver, status)
+                return QueryAnswer(status, time.perf_counter() - started, why=why, sites=(*sites, None))
+            if status == "yes":
+                core = self._minimize_core(solver, labels, started)
+                break
+            sites.append(next(site for site, condition in remaining if model_bool(condition, solver.model())))
+            remaining = [(site, condition) for site, condition in remaining if site != sites[-1]]
+        return QueryAnswer("no" if sites else "yes", time.perf_counter() - started, core, sites=tuple(sites))
 
     @staticmethod
     def _minimize_core(solver: Any, labels: Mapping[int, Any], deadline: float) -> tuple[int, ...]:

@@ -17,7 +17,7 @@ from quorate.data.results import PossibleFailure
 
 @dataclass(frozen=True)
 class NoFailureProof:
-    """The outcome of proving that no step fails. `failures` is empty on success, or else holds the first failure that
+    """The outcome of proving that no step fails. `failures` is empty on success, or else lists every failure that
     may occur. `lemmas` names the properties that the proof uses, and `clauses` indexes the constraint clauses it
     uses."""
 
@@ -29,22 +29,35 @@ class NoFailureProof:
 def prove_no_failure(prover: Prover, pool: SolverPool, system: ir.System) -> NoFailureProof:
     """Prove that no step fails from a state that satisfies the proved invariants. If the proof relies on a lemma that
     has not been proved yet, prove that lemma too."""
-    invariants = {index for index in prover.indices if prover.properties[index].kind == "invariant"}
     core = set[int]()
-    for action in prover.actions:
-        answer = _query_no_failure(prover, pool, action, invariants & prover.proved_properties())
-        if answer.status != "yes" and (untried := invariants - set(prover.base_cases)):
-            retry = _query_no_failure(prover, pool, action, invariants & prover.proved_properties() | untried)
-            needed = {index for index in retry.core if index >= 0}
-            if retry.status == "yes":
-                prover.run(pool, needed, 1)
-                answer = retry if needed <= prover.proved_properties() else answer
-        if answer.status != "yes":
-            return NoFailureProof((possible_failure(system, prover.action_names[action], answer.site),))
+    failures: list[PossibleFailure] = []
+    for action, name in enumerate(prover.action_names):
+        answer = _rule_out_failures(prover, pool, action)
         core.update(answer.core)
+        if answer.status != "yes":
+            # A query that was cut short names no site.
+            failures += (possible_failure(system, name, site) for site in answer.sites or (None,))
     used = [index for index in core if index >= 0]
     lemmas = frozenset(name for index in used for name in (prover.properties[index].name, *prover.lemmas_used(index)))
-    return NoFailureProof((), lemmas, frozenset(~index for index in core if index < 0))
+    return NoFailureProof(tuple(dict.fromkeys(failures)), lemmas, frozenset(~index for index in core if index < 0))
+
+
+def _rule_out_failures(prover: Prover, pool: SolverPool, action: int) -> QueryAnswer:
+    """Rule out as many failures of one action as possible. The answer's core has only proved invariants."""
+    invariants = {index for index in prover.indices if prover.properties[index].kind == "invariant"}
+    answer = _query_no_failure(prover, pool, action, invariants & prover.proved_properties())
+    while answer.status != "yes" and (untried := invariants - set(prover.base_cases)):
+        retry = _query_no_failure(prover, pool, action, invariants & prover.proved_properties() | untried)
+        needed = {index for index in retry.core if index >= 0}
+        is_better = retry.status == "yes" or set(retry.sites) < set(answer.sites)
+        if not is_better or not needed:
+            break
+        prover.run(pool, needed, 1)
+        if needed <= prover.proved_properties():
+            return retry
+        # Some of the needed lemmas failed. The others may still rule out a part of the failures.
+        answer = _query_no_failure(prover, pool, action, invariants & prover.proved_properties())
+    return answer
 
 
 def _query_no_failure(prover: Prover, pool: SolverPool, action: int, hypotheses: set[int]) -> QueryAnswer:

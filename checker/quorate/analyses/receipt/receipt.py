@@ -100,7 +100,7 @@ def build_receipt(
             try:
                 builder.proof = prove(
                     build, for_any=for_any, max_time=seconds / 3, lemma_time=seconds / 12, workers=workers,
-                    interrupted=interrupted,
+                    diagnosis_time=0, interrupted=interrupted,
                 )  # fmt: skip
             except QuorateError:
                 builder.proof = None

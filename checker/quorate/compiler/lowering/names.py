@@ -238,7 +238,7 @@ class NameLowerer(UnionLowerer):
         declared = type(self.model).lookup(name)
         if not isinstance(declared, Declaration) or not declared._is_history:
             return
-        if self.sees_history and name in self.model.variables:
+        if (self.sees_history or self.model._watches_lemma) and name in self.model.variables:
             return
         message = f"{name} is a history variable, but {self.call_stack[0].__name__} depends on it here"
         hint = (

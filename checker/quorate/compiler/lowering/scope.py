@@ -117,7 +117,7 @@ class Lowerer:
 
     def new_site(self, kind: str, node: ast.AST | None, *, is_written: bool = True) -> int:
         """Register a point of possible runtime failure at `node` (None: the function name), and return its index."""
-        self.sites.append(ir.Site(kind, self.span(node), is_written))
+        self.sites.append(ir.Site(kind, self.span(node), is_written, in_history=self.sees_history))
         return len(self.shared.sites) + len(self.sites) - 1
 
     def new_label(self) -> int:

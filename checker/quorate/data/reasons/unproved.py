@@ -68,7 +68,7 @@ class ReachableFailure(Fieldless):
 
 
 class HistoryMayFail(Fieldless):
-    """A possible runtime error in a model with history variables, which would hide executions from the induction."""
+    """A possible runtime error in a history update, which would hide executions from the induction."""
 
 
 @dataclass(frozen=True)
@@ -143,7 +143,7 @@ def describe_reason(reason: UnprovedReason) -> str:
         case ReachableFailure():
             return "a step fails"
         case HistoryMayFail():
-            return "inductive, but a proof with history variables must also show that no step fails"
+            return "inductive, but a proof with history variables must also show that no history update fails"
         case NotInductive(action):
             return (
                 f"not inductive: {action} violates the property from a state that satisfies the invariants and lemmas"

@@ -61,6 +61,22 @@ def reads_history(model: Any, roots: Iterable[Any]) -> bool:
     return any(isinstance(node, ast.Attribute) and node.attr in history for _, node in reachable_nodes(model, roots))
 
 
+def written_variable(node: ast.AST) -> str | None:
+    """Return the attribute, such as `log` in `self.log[i].append(e)`, that an assignment target or a call modifies."""
+    match node:
+        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+            target: ast.expr = node
+        case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
+            target = owner
+        case _:
+            return None
+    while isinstance(target, ast.Attribute | ast.Subscript):
+        if isinstance(target, ast.Attribute) and isinstance(target.value, ast.Name):
+            return target.attr
+        target = target.value
+    return None
+
+
 def reachable_nodes(model: Any, roots: Iterable[Any]) -> Iterator[tuple[FunctionType, ast.AST]]:
     """Yield each syntax node of the functions `roots` and of those that they may call, paired with its function."""
     analysis = EffectAnalysis(model)
@@ -101,21 +117,19 @@ class EffectAnalysis:
                     effect |= StepEffect.ORDINARY
                 case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
                     effect |= self._of_write(node) or StepEffect.ORDINARY
-                case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
-                    effect |= self._of_write(owner)
+                case _:
+                    effect |= self._of_write(node)
             if isinstance(node, ast.Call):
                 for callee in self.callees(node.func, function):
                     effect |= StepEffect.ORDINARY if callee in STEP_FUNCTIONS else self.of_function(callee)
         return effect
 
-    def _of_write(self, target: ast.expr) -> StepEffect:
-        """Return the effect of modifying `target`, which is none unless it is a part of a state variable."""
-        match target:
-            case ast.Attribute(ast.Name(), name) if name in self.variables:
-                return StepEffect.HISTORY if self.variables[name]._is_history else StepEffect.ORDINARY
-            case ast.Attribute(inner) | ast.Subscript(inner):
-                return self._of_write(inner)
-        return StepEffect.NONE
+    def _of_write(self, node: ast.AST) -> StepEffect:
+        """Return the effect of what `node` modifies, which is none unless it is a part of a state variable."""
+        name = written_variable(node)
+        if name is None or name not in self.variables:
+            return StepEffect.NONE
+        return StepEffect.HISTORY if self.variables[name]._is_history else StepEffect.ORDINARY
 
     def callees(self, callee: ast.expr, caller: FunctionType) -> list[FunctionType]:
         """Return the functions that a call may run: a global, or any definition of a method with that name."""

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from quorate.data.errors import Span, join_names
 from quorate.data.proof_scope import ProofScope
-from quorate.data.results import PossibleFailure, ProofBound, ProofResult, SkippedProperty
+from quorate.data.results import ProofBound, ProofResult, SkippedProperty
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 
@@ -59,14 +59,19 @@ def _format_bound(bound: ProofBound) -> str:
 
 
 def _failure_lines(result: ProofResult) -> Iterator[str]:
-    if failures := [_format_failure(failure) for failure in result.possible_failures if failure.variable is None]:
+    # Several actions may reach one line through a helper.
+    actions: dict[tuple[str, str], dict[str, None]] = {}
+    for failure in result.possible_failures:
+        if failure.variable is None:
+            actions.setdefault((failure.kind, _location(failure.span)), {})[failure.action] = None
+    failures = [
+        f"{FAILURE_DESCRIPTIONS.get(kind, 'a failure')} in {' or '.join(names)}{location}"
+        for (kind, location), names in actions.items()
+    ]
+    if failures:
         yield f"Not proved that no step fails: z3 cannot rule out {join_names(failures)}"
     if variables := [failure.variable for failure in result.possible_failures if failure.variable is not None]:
         yield f"The parameterized proof does not check the capacity of {join_names(variables)}"
-
-
-def _format_failure(failure: PossibleFailure) -> str:
-    return f"{FAILURE_DESCRIPTIONS.get(failure.kind, 'a failure')} in {failure.action}{_location(failure.span)}"
 
 
 def _location(span: Span | None) -> str:

@@ -297,6 +297,9 @@ def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ..
 
 def counterexample_traces(result: ProofResult) -> list[Trace]:
     """Return the counterexample or CTI trace of each unproved property and lemma that has one."""
+    if result.diagnosis.obligations:
+        # The other counterexamples to induction are only consequences of these.
+        return [obligation.trace for obligation in result.diagnosis.obligations if obligation.trace is not None]
     traces = []
     for item in (*result.properties, *result.lemmas):
         if isinstance(item.verdict, Violated):

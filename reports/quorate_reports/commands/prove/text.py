@@ -28,6 +28,7 @@ from quorate.data.verdict import (
     Violated,
 )
 from quorate_reports.commands.prove.assumptions import write_assumptions
+from quorate_reports.commands.prove.diagnosis import describe_complete_search, write_diagnosis
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope
@@ -75,13 +76,18 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
             )
         _write_parameterized_failure(page, result)
     is_repeated = _first_failed(result.gaps) == _first_failed(result.instance_gaps)
-    if _has_failed_lemma(result, result.instance_gaps) and not is_repeated and not isinstance(result.verdict, Violated):
+    is_explained = is_repeated or isinstance(result.verdict, Violated) or result.diagnosis.obligations
+    if _has_failed_lemma(result, result.instance_gaps) and not is_explained:
         _write_gaps(page, "first failure at this size", result.instance_gaps)
+    if result.complete_search is not None and not isinstance(result.verdict, Violated):
+        page.line(describe_complete_search(result.complete_search), indent=2, hang=2)
     write_assumptions(page, result)
     _write_inferred_lemmas(page, result)
     if result.step_labels and result.refused and result.refused[0].hint and isinstance(result.verdict, Inconclusive):
         # No lemmas were inferred, so the counterexamples to induction are not informative.
         page.line(printable(result.refused[0].hint), indent=2)
+    elif result.diagnosis.obligations:
+        write_diagnosis(page, result)
     else:
         write_proof_body(page, result)
     if files:
@@ -137,6 +143,8 @@ def _write_parameterized_failure(page: TextPage, result: ProofResult) -> None:
         first = result.refused[0]
         location = f"{Path(first.span.path).name}:{first.span.line}: " if first.span else ""
         page.line((printable(f"no parameterized proof: {location}{first.message}"), DIM), indent=2, hang=2)
+    if result.diagnosis.obligations:
+        return
     if _has_failed_lemma(result, result.gaps):
         _write_gaps(page, "first failure of the parameterized proof", result.gaps)
     elif not result.refused and result.why_no_lemmas is None:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Mapping
 from typing import Any
 
 from quorate.analyses.receipt.file_digests import DIGEST_METHOD
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.reasons import receipt_caveats, receipt_findings
+from quorate.data.results import ProofResult
 from quorate.host.files import relative_path
 from quorate_reports.commands.receipt.compare import FORMAT_VERSION
 from quorate_reports.commands.receipt.rows import ReceiptRow, receipt_rows, topic_of_finding
@@ -55,6 +57,13 @@ def _format_cell(row: ReceiptRow) -> str:
     return "<br>".join([*filter(None, [escape_markdown(row.summary)]), *findings, *map(escape_markdown, row.hints)])
 
 
+def _proof_assumptions(proof: ProofResult) -> dict[str, Any]:
+    """Return a proof's assumptions as this format has them, with only the first step that may fail."""
+    steps = [failure for failure in proof.possible_failures if failure.variable is None]
+    listed = tuple(failure for failure in proof.possible_failures if failure not in steps[1:])
+    return assumptions_to_data(dataclasses.replace(proof, possible_failures=listed))
+
+
 def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
     check, proof, mutation = receipt.check, receipt.proof, receipt.mutation
     return {
@@ -66,7 +75,7 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
             "verdict": check.verdict.name,
             "states": check.states.distinct,
             "proved_for_any": [] if proof is None else list(proof.unbounded),
-            "proof_assumptions": None if proof is None else assumptions_to_data(proof),
+            "proof_assumptions": None if proof is None else _proof_assumptions(proof),
         },
         "teeth": None
         if mutation is None

@@ -38,13 +38,17 @@ def capacity_failures(build: ModelBuild, parameterized: ir.System) -> Iterator[P
         for action in system.actions:
             for node in walk_ir(action.body):
                 if isinstance(node, ir.Make) and any(map(_has_capacity, _nested_types(node.type))):
-                    records.append(PossibleFailure(action.name, "capacity", None, node.type.describe()))
+                    # A record has no site that tells whether a history update builds it.
+                    records.append(
+                        PossibleFailure(action.name, "capacity", None, node.type.describe(), in_history=True)
+                    )
                 if isinstance(node, ir.Store | ir.Update) and (index := node.target.variable) not in seen:
                     name, kind = parameterized.variables[index]
                     if _may_exceed_capacity(node, kind):
                         seen.add(index)
                         span = system.sites[node.site].span if isinstance(node, ir.Update) else None
-                        yield PossibleFailure(action.name, "capacity", span, name)
+                        is_history = build.model._declared[name]._is_history
+                        yield PossibleFailure(action.name, "capacity", span, name, in_history=is_history)
     if not seen:
         yield from records[:1]
 

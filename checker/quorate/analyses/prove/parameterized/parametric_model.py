@@ -19,7 +19,7 @@ from quorate.data.errors import Diagnostic, LoadError, ParameterError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Declaration, Int, Node, RecordConstant, Resolver
-from quorate.language.model import Model
+from quorate.language.model import Model, declared_parameters
 from quorate.language.networks import Network, _fifo_type
 from quorate.language.params import (
     BinaryExpression,
@@ -356,11 +356,6 @@ def declaration_diagnostic(model: Model, name: str, problem: str) -> Diagnostic:
     """Return the diagnostic for a declaration that prevents a parameterized proof."""
     location = find_declaration(type(model), name)
     return Diagnostic("Q801", f"cannot encode {name}: {problem}", None if location is None else location.span())
-
-
-def declared_parameters(model: Model) -> dict[str, Param]:
-    """Return a model's parameters by name, including the implicit ones of literal node counts."""
-    return {**model.parameters(), **model._node_counts()}
 
 
 def node_count_parameters(model: Model) -> tuple[str, ...]:

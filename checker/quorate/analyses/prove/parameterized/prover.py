@@ -6,7 +6,6 @@ The method is incomplete: a failed proof shows neither that a property is violat
 from __future__ import annotations
 
 import dataclasses
-import itertools
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -16,7 +15,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
-from quorate.analyses.prove.induction import ProofExplainer, Prover, SolverPool
+from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
@@ -43,6 +42,7 @@ class ParameterizedResult:
     """The goals that are proved for all values of `parameters`, and the lemmas that their proofs use.
 
     `unsupported` has encoding errors, `dead_actions` the provably disabled actions, and `gaps` the unproved steps.
+    `failed` is the induction, if it left goals unproved.
     """
 
     parameters: tuple[str, ...] = ()
@@ -52,6 +52,7 @@ class ParameterizedResult:
     dead_actions: tuple[str, ...] = ()
     gaps: tuple[ProofGap, ...] = ()
     assumptions: ProofAssumptions = field(default_factory=ProofAssumptions)
+    failed: FailedProof | None = field(default=None, compare=False, repr=False)
 
 
 class ParameterizedProver(Prover):
@@ -211,9 +212,8 @@ def _attempt_proof(
         gaps = (*(LemmaNotEncodable(prop.name, error.message) for prop, error in left_out), *gaps)
     assumptions = ProofAssumptions()
     if proven:
-        if not no_failure.failures:
-            initial = itertools.islice(solver.initial_failures(query_time), 1)
-            no_failure = dataclasses.replace(no_failure, failures=tuple(initial))
+        failures = dict.fromkeys([*no_failure.failures, *solver.initial_failures(query_time)])
+        no_failure = dataclasses.replace(no_failure, failures=tuple(failures))
         no_failure = _prove_capacities(build, solver, prover, no_failure)
         scope = derive_scope(build.model, solver.theory.params, claimed)
         assumptions = _collect_assumptions(solver, names, proven, no_failure, scope)
@@ -224,7 +224,8 @@ def _attempt_proof(
     used |= no_failure.lemmas
     used_lemmas = [goal for goal in prover.indices if supported[goal].name in used and goal not in proven]
     lemma_results = assumptions.annotate_all(prover.result(goal, explainer) for goal in used_lemmas)
-    return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions)
+    failed = FailedProof(prover, lambda: solver, targets) if len(proven) < len(targets) else None
+    return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions, failed)
 
 
 def _prove_capacities(

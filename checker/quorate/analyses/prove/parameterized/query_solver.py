@@ -10,7 +10,7 @@ import dataclasses
 import functools
 import itertools
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence, Set
 from functools import partial
 from typing import Any, assert_never
 
@@ -51,6 +51,8 @@ NO_FAILURE_BUDGET = 0.03
 """The fraction of the resource limit for proving that an action cannot fail."""
 MANY_HYPOTHESES = 20
 """With more hypotheses, z3 exhausts that budget on the irrelevant ones."""
+GROUP_SIZES = (4, 8, 16)
+"""The numbers of most relevant hypotheses to try together if no single one rules out a failure."""
 RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
     (True, 1.0, {}),
     (False, 0.25, {"relevancy": 0, "case_split": 1}),
@@ -223,22 +225,24 @@ class ParameterizedSolver:
         return dataclasses.replace(answer, seconds=time.perf_counter() - start)
 
     def _check_no_failure(self, query: Query, start: float) -> QueryAnswer:
-        """Check that an action cannot fail under the hypotheses and constraints. If it may fail, find the site."""
+        """Check that an action cannot fail under the hypotheses and constraints. Find the sites at which it may."""
         failures = self._failure_conditions(query.action)
         if not failures:
             return QueryAnswer("yes", 0.0)
         assumed = {number: self.hypothesis(number) for number in query.hypotheses} | self._constraints
-        if len(assumed) <= MANY_HYPOTHESES:
+        if len(assumed) <= MANY_HYPOTHESES and len(failures) > 1:
             answer = self._refute([or_(*failures.values())], assumed, query, start, share=NO_FAILURE_BUDGET)
-            if answer.status == "yes" or len(failures) == 1:
-                return dataclasses.replace(answer, site=next(iter(failures)))
+            if answer.status == "yes":
+                return answer
         core = set[int]()
+        sites = []
         for site, fails in failures.items():
             answer = self._rule_out(fails, assumed, core, query, start)
-            if answer.status != "yes":
-                return dataclasses.replace(answer, site=site)
             core.update(answer.core)
-        return dataclasses.replace(answer, core=tuple(sorted(core)))
+            if answer.status != "yes":
+                sites.append(site)
+        status = "unknown" if sites else "yes"
+        return QueryAnswer(status, time.perf_counter() - start, tuple(sorted(core)), sites=tuple(sites))
 
     def initial_failures(self, seconds: float) -> Iterator[PossibleFailure]:
         """Yield each way in which an `@init` method, or a constraint on an initial state, may fail."""
@@ -250,7 +254,7 @@ class ParameterizedSolver:
                 if self.model._declared[variable].init is ...:
                     is_unassigned = and_(step.enabled, not_(self.theory.encoding(kind).equal(value, other)))
                     if self._rule_out(is_unassigned, {}, set(), query, time.perf_counter()).status != "yes":
-                        yield PossibleFailure(name, "unassigned")
+                        yield PossibleFailure(name, "unassigned", in_history=self.model._declared[variable]._is_history)
             # A constraint's sites are numbered in another system than those of an `@init` method.
             for system, failures in ((self.inits, step.failures), (self.system, self._constraint_failures(step))):
                 for site, fails in _group_by_site(failures).items():
@@ -275,17 +279,29 @@ class ParameterizedSolver:
     def _rule_out(
         self, fails: BoolTerm, assumed: Mapping[int, BoolTerm], helpful: Set[int], query: Query, start: float
     ) -> QueryAnswer:
-        """Refute one failure condition. Of many hypotheses, try the `helpful` ones first, with at most one other."""
+        """Refute one failure condition. Of many hypotheses, try the `helpful` ones first, with a few others."""
         if len(assumed) > MANY_HYPOTHESES:
             exact, names = dataclasses.replace(query, is_exact=True), self.theory.symbol_names([fails])
             shared = {number: len(names & self.theory.symbols_of(claim).names) for number, claim in assumed.items()}
             others = sorted((n for n in assumed if shared[n] and n not in helpful), key=lambda n: -shared[n])
-            for extra in ((), *zip(others)):
+            for extra in self._hypothesis_groups(others, assumed):
                 subset = {number: assumed[number] for number in (*sorted(helpful), *extra)}
                 answer = self._refute([fails], subset, exact, start, quick=True, share=2 * NO_FAILURE_BUDGET)
                 if answer.status == "yes":
                     return answer
         return self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
+
+    def _hypothesis_groups(self, ranked: Sequence[int], available: Container[int]) -> Iterator[Sequence[int]]:
+        """Yield the sets of hypotheses to try: none, each of `ranked` alone, each with the lemmas that it `uses`, and
+        the first few together."""
+        yield ()
+        yield from zip(ranked)
+        numbers = {prop.name: number for number, prop in enumerate(self.properties) if number in available}
+        # A negative number denotes a constraint, which has no `uses`.
+        for number in (number for number in ranked if number >= 0):
+            if used := [numbers[name] for name in self.properties[number].used_names if name in numbers]:
+                yield number, *used
+        yield from (ranked[:size] for size in GROUP_SIZES if size < len(ranked))
 
     def _failure_conditions(self, action: int) -> dict[int | None, BoolTerm]:
         """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""

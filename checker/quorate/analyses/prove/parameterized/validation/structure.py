@@ -8,7 +8,6 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.parametric_model import declared_parameters
 from quorate.analyses.prove.parameterized.scalar_encodings import CONTENTS_PREFIX
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.validation.evaluator import (
@@ -20,7 +19,7 @@ from quorate.analyses.prove.parameterized.validation.evaluator import (
 from quorate.analyses.prove.parameterized.validation.terms import TermConverter, TermNode
 from quorate.analyses.prove.parameterized.validation.value_correspondence import ValueView
 from quorate.analyses.prove.parameterized.values import Value, canonical_vars, fresh_var
-from quorate.language.model import Model
+from quorate.language.model import Model, declared_parameters
 from quorate.language.types import BagType, IntType, SetType, Type
 
 SAMPLE_INTEGERS = tuple(range(-1, 7))

@@ -1,0 +1,115 @@
+"""Counterexamples to a proof obligation, and reachable violations of its lemma, in small instances of a model."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import itertools
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from quorate.analyses.prove.cti import replay_trace
+from quorate.analyses.prove.induction import MAX_INITIAL, constrained_initial_states
+from quorate.analyses.prove.queries import FiniteSolver, Query
+from quorate.analyses.prove.reachability import ReachableSet
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError, ParameterError
+from quorate.data.trace import Trace
+from quorate.host.deadline import Deadline
+from quorate.language.model import declared_parameters
+from quorate.language.params import increment_parameters
+from quorate.language.properties.base import Property
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.smt.values import CannotEncode
+
+QUERY_SECONDS = 10.0
+"""The time limit for one query in one instance. z3 finds a small counterexample in about a second."""
+MAX_STATES = 1_000_000
+SEARCH_SECONDS = 20.0
+MAX_SEARCHES = 3
+
+
+class SmallInstance:
+    """A model at fixed parameter values, with a solver that encodes only the actions that it is asked about."""
+
+    def __init__(self, build: ModelBuild, properties: Sequence[Property]) -> None:
+        self.build = build
+        self.properties = properties
+
+    @functools.cached_property
+    def _solver(self) -> FiniteSolver | None:
+        try:
+            initial = list(itertools.islice(constrained_initial_states(self.build.model), MAX_INITIAL))
+            return FiniteSolver(self.build, self.properties, initial, with_steps=False)
+        except LoadError:
+            return None
+
+    def counterexample(self, query: Query) -> Trace | None:
+        """Return a counterexample to the obligation, replayed in Python, or None if z3 finds none."""
+        solver = self._solver
+        if solver is None:
+            return None
+        try:
+            answer = solver.answer(dataclasses.replace(query, seconds=min(query.seconds, QUERY_SECONDS)))
+        except CannotEncode:
+            return None
+        if answer.status != "no":
+            return None
+        action = solver.encoding.system.actions[query.action].name if query.kind == "step" else None
+        return replay_trace(self.build.model, self.properties[query.goal], action, answer.states)
+
+
+class SmallSizes:
+    """The given instance of a model, and those in which one or all of the `free` parameters are one larger."""
+
+    def __init__(
+        self, build: ModelBuild, properties: Sequence[Property], free: Sequence[str], deadline: Deadline
+    ) -> None:
+        self.properties = properties
+        self.deadline = deadline
+        self.given = SmallInstance(build, properties)
+        self.instances = [self.given, *(SmallInstance(larger, properties) for larger in _larger_builds(build, free))]
+
+    def find_counterexample(self, query: Query) -> tuple[SmallInstance, Trace] | None:
+        """Return the first instance with a counterexample to the obligation. Raises DeadlineExceeded."""
+        for instance in self.instances:
+            self.deadline.check()
+            if (trace := instance.counterexample(query)) is not None:
+                # The same edit probably causes the other failures, so try this instance early for them.
+                others = [other for other in self.instances[1:] if other is not instance]
+                self.instances = list(dict.fromkeys([self.given, instance, *others]))
+                return instance, trace
+        return None
+
+    def find_violations(
+        self, suspects: Mapping[int, Sequence[SmallInstance]]
+    ) -> dict[int, tuple[SmallInstance, Trace]]:
+        """Search for a reachable violation of each suspect property, in the instances that are listed for it."""
+        found: dict[int, tuple[SmallInstance, Trace]] = {}
+        instances = dict.fromkeys(instance for listed in suspects.values() for instance in listed)
+        limits = Limits(MAX_STATES, None, SEARCH_SECONDS, default_memory_limit())
+        for instance in itertools.islice(instances, MAX_SEARCHES):
+            goals = [goal for goal, listed in suspects.items() if instance in listed and goal not in found]
+            if not goals or self.deadline.interrupted():
+                continue
+            checked = [self.properties[goal] for goal in goals]
+            # z3 can handle some models whose states cannot be packed.
+            with suppress(LoadError), ReachableSet(instance.build, checked, limits, self.deadline.interrupted) as space:
+                for goal, prop in zip(goals, checked, strict=True):
+                    if (trace := space.violation_trace(prop.name)) is not None:
+                        found[goal] = instance, trace
+        return found
+
+
+def _larger_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuild]:
+    """Yield the valid instances with one of the `free` parameters raised, search bounds first, and then with all."""
+    model = build.model
+    declared = {name: param for name, param in declared_parameters(model).items() if name in free}
+    values = {name: param.resolve(model.parameters_in_use) for name, param in declared.items()}
+    raised = increment_parameters(declared, {name: value for name, value in values.items() if type(value) is int})
+    choices = [{name: raised[name]} for name in sorted(raised, key=lambda name: not declared[name].is_bound)]
+    if len(raised) > 1:
+        choices.append(raised)
+    for choice in choices:
+        with suppress(LoadError, ParameterError):
+            yield build.with_parameters(choice)
