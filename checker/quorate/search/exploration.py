@@ -56,7 +56,13 @@ class SearchOptions:
 class Exploration:
     """A context manager for one search, from compilation to the `CheckResult`. Raises LoadError for a compile error."""
 
-    def __init__(self, build: ModelBuild, selected: tuple[Property, ...], options: SearchOptions) -> None:
+    def __init__(
+        self,
+        build: ModelBuild,
+        selected: tuple[Property, ...],
+        options: SearchOptions,
+        search_type: type[BreadthFirstSearch] = BreadthFirstSearch,
+    ) -> None:
         self.build, self.model, self.cache_dir = build, build.model, build.cache_dir
         self.selected, self.options = selected, options
         self.compiled = with_lock_cycle_check(self.model, selected, deadlock=options.deadlock)
@@ -68,7 +74,7 @@ class Exploration:
         self.initial = enumerate_initial_states(
             self.model, self.kernel, options.limits, options.interrupted, on_progress=options.on_progress
         )
-        self.search = BreadthFirstSearch(
+        self.search = search_type(
             self.kernel,
             self.initial.states,
             self.initial.dropped,

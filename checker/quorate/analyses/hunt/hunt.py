@@ -1,0 +1,97 @@
+"""A time-limited search for a violation at larger bounds than those that have been searched exhaustively.
+
+Each round gives every search of the plan a slice of time, and the slices double from round to round.
+"""
+
+from __future__ import annotations
+
+import itertools
+import time
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+
+from quorate.analyses.hunt.novelty import NoveltySearch
+from quorate.analyses.hunt.plan import Strategy, Values, plan_hunt
+from quorate.analyses.simulate.simulate import simulate
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError, ParameterError
+from quorate.data.results import CheckResult
+from quorate.data.verdict import Inconclusive, Violated
+from quorate.language.loading.property_selection import select_properties
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.verdicts import is_network_full
+
+FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS: 1.0}
+"""The seconds that a search gets in the first round, not counting compilation."""
+
+
+@dataclass(frozen=True)
+class HuntResult:
+    """The outcome of a hunt. `violation` is the violated check, if `strategy` found one, and `instances` counts the
+    parameter assignments that were tried."""
+
+    instances: int
+    seconds: float
+    violation: CheckResult | None = None
+    strategy: Strategy | None = None
+
+
+def hunt(
+    build: ModelBuild,
+    free: Collection[str],
+    searched: Sequence[Values],
+    *,
+    properties: Sequence[str] | None = None,
+    seconds: float,
+    interrupted: Callable[[], bool],
+    on_progress: Callable[[str], None] = lambda line: None,
+) -> HuntResult:
+    """Look for a violation of the safety `properties` (all by default) for at most `seconds` of CPU time.
+
+    The parameters `free` are raised beyond the assignments `searched`, and the others keep their values in `build`.
+    """
+    started = time.process_time()
+    safety = [prop.name for prop in select_properties(build.model, properties, temporal=False) if prop._is_provable]
+    plan = plan_hunt(build.model, free, searched) if safety else []
+    tried: list[Values] = []
+    for growth in (2**number for number in itertools.count()):
+        unfinished = []
+        for strategy, values in plan:
+            remaining = started + seconds - time.process_time()
+            if remaining <= 0 or interrupted():
+                break
+            on_progress(f"{strategy.value} with {', '.join(f'{name}={value}' for name, value in values.items())}")
+            time_slice = min(remaining, FIRST_SLICES[strategy] * growth)
+            try:
+                result = _search(build.with_parameters(values), safety, strategy, time_slice, interrupted)
+            except (LoadError, ParameterError):
+                # The model rejects these values, or its states become too large.
+                continue
+            if values not in tried:
+                tried.append(values)
+            # A network's capacity is a limit of the search, which larger bounds may exceed.
+            if isinstance(result.verdict, Violated) and not is_network_full(result.verdict.trace):
+                return HuntResult(len(tried), time.process_time() - started, result, strategy)
+            if isinstance(result.verdict, Inconclusive):
+                unfinished.append((strategy, values))
+        # Random walks never finish, but have little to add once the other searches have.
+        if all(strategy is Strategy.WALKS for strategy, _ in unfinished):
+            break
+        plan = unfinished
+    return HuntResult(len(tried), time.process_time() - started)
+
+
+def _search(
+    build: ModelBuild, names: Sequence[str], strategy: Strategy, seconds: float, interrupted: Callable[[], bool]
+) -> CheckResult:
+    """Run one strategy. Only a violation in the result is meaningful, because two of the strategies are incomplete."""
+    if strategy is Strategy.WALKS:
+        # A longer slice repeats the earlier walks unless it has a seed of its own.
+        seed = round(seconds * 100)
+        return simulate(build, properties=names, seed=seed, max_time=seconds, threads=1, interrupted=interrupted)
+    options = SearchOptions(Limits(None, None, seconds, default_memory_limit()), interrupted, threads=1, symmetry=True)
+    search_type = NoveltySearch if strategy is Strategy.NOVELTY else BreadthFirstSearch
+    with Exploration(build, select_properties(build.model, names), options, search_type) as exploration:
+        return exploration.result()

@@ -1,0 +1,57 @@
+"""The plan of a hunt: which strategy to run at which parameter values."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Mapping, Sequence
+from typing import TypeAlias
+
+from quorate.language.model import Model, declared_parameters
+
+Values: TypeAlias = Mapping[str, int]
+
+
+class Strategy(enum.Enum):
+    """A way to look for a violation. An exhaustive search finds every shallow bug, random walks find those that many
+    executions reach, and the novelty search finds deep and rare ones."""
+
+    NOVELTY = "a novelty search"
+    EXHAUSTIVE = "an exhaustive search"
+    WALKS = "random walks"
+
+
+def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -> list[tuple[Strategy, Values]]:
+    """Return searches at values of the parameters `free` that go beyond the assignments `searched`.
+
+    Each raises one parameter above its highest searched value. The others take one of three profiles: `low`, the
+    lowest values searched; `high`, the highest; and `plain`, the highest except that whatever some search switches off
+    (such as crashes) is off. A size, such as a number of nodes, multiplies the state space, and so keeps the model's
+    value unless it is the one that is raised.
+    """
+    declared = {name: param for name, param in declared_parameters(model).items() if name in free}
+    given = {name: param.resolve(model.parameters_in_use) for name, param in declared.items() if param.choices is None}
+    default = {name: value for name, value in given.items() if type(value) is int}
+    points = [{name: point.get(name, value) for name, value in default.items()} for point in searched or [default]]
+    lowest = {name: min(point[name] for point in points) for name in default}
+    highest = {name: max(point[name] for point in points) for name in default}
+    is_size = {name: not declared[name].is_bound and lowest[name] > 0 for name in default}
+    low = {name: default[name] if is_size[name] else lowest[name] for name in default}
+    high = {name: default[name] if is_size[name] else highest[name] for name in default}
+    plain = {name: 0 if lowest[name] == 0 else high[name] for name in default}
+    raised = {
+        name: highest[name] + 1
+        for name in sorted(default, key=is_size.__getitem__)
+        if (maximum := declared[name].maximum) is None or highest[name] < maximum
+    }
+    stages = (
+        (Strategy.NOVELTY, plain),
+        (Strategy.EXHAUSTIVE, low),
+        (Strategy.WALKS, high),
+        (Strategy.NOVELTY, high),
+    )
+    plan: list[tuple[Strategy, Values]] = []
+    for strategy, profile in stages:
+        for values in (*(profile | {name: value} for name, value in raised.items()), profile):
+            if (strategy, values) not in plan and not (searched and values in points):
+                plan.append((strategy, values))
+    return plan
