@@ -221,13 +221,13 @@ def test_every_folder_is_assigned_a_layer(repository):
 
 
 def test_analysis_and_command_folders_have_matching_names(repository):
-    """Only `explore` and `new` have no analysis of their own, and only `reduce`, an option, has no command."""
+    """Only `explore` and `new` have no analysis of their own, and only `reduce` and `hunt` have no command."""
     analyses, commands = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
     assert commands - analyses == {"explore", "new"}
-    assert analyses - commands == {"reduce"}
+    assert analyses - commands == {"reduce", "hunt"}
 
 
 def test_test_folders_mirror_source_folders(repository):
