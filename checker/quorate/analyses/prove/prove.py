@@ -39,7 +39,7 @@ from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError, ParameterError, did_you_mean, join_names
 from quorate.data.obligations import CompleteSearch, Diagnosis, Finding
-from quorate.data.reasons.parameterized import ProofGap
+from quorate.data.reasons.parameterized import LemmaNotEncodable, ProofGap
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
     ActionsProvedDead,
@@ -340,7 +340,9 @@ class ProofSession:
         self, build: ModelBuild, attempt: ProofAttempt, required: Sequence[str], seconds: float, explore_time: float
     ) -> ProofAttempt:
         """Add the causes of a failure that the goals' own counterexamples to induction do not explain."""
-        general = attempt.general.failed
+        # A lemma that has no parameterized encoding is the cause already, and cannot be assumed.
+        lacks_lemma = any(isinstance(gap, LemmaNotEncodable) for gap in attempt.general.gaps)
+        general = None if lacks_lemma else attempt.general.failed
         instance = attempt.instance.failed
         if general is not None and (general.has_failed_lemma or (required and instance is None)):
             failed, free = general, attempt.general.parameters

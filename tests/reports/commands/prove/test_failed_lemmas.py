@@ -61,12 +61,15 @@ def test_the_first_failed_lemma_and_step_are_named(quorate, tmp_path, nodes):
     (tmp_path / "marks.py").write_text(MODEL)
     command = ("prove", str(tmp_path / "marks.py"), "--k", "1", "--workers", "1", "-p", f"nodes={nodes}")
     text = " ".join(quorate(*command).out.split())
-    scope = "of the parameterized proof" if nodes == "any" else "at this size"
-    assert f"first failure {scope}: never_marked after mark" in text
-    assert "unproved as a consequence: never_copied and never_stored" in text
+    assert "With every lemma assumed, the proof fails here: never_marked after mark: not inductive" in text
+    # With two nodes `mark` is disabled, so the counterexample needs a third.
+    assert ("A step breaks it with nodes=3" in text) == (nodes == "any")
+    assert "never_copied after" not in text, "a consequence is no cause"
     assert "never_marked proved" not in text
 
     report = json.loads(quorate(*command, "--format", "json").out)
+    [obligation] = report["obligations"]
+    assert (obligation["property"], obligation["actions"]) == ("never_marked", ["mark"])
     assert [(gap["property"], gap["action"], gap["relies_on"]) for gap in report["unproved"]] == [
         ("never_marked", "mark", []),
         ("never_copied", "copy", ["never_marked"]),

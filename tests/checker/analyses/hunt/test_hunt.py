@@ -1,0 +1,112 @@
+"""The hunt for violations beyond the searched bounds."""
+
+import pytest
+
+from quorate import Bool, Bound, Int, Map, Model, Node, Param, action, invariant, require, within
+from quorate.analyses.hunt.hunt import hunt
+from quorate.analyses.hunt.novelty import NoveltySearch
+from quorate.analyses.hunt.plan import plan_hunt
+from quorate.compiler.build import ModelBuild
+from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.limits import Limits
+
+
+class Rounds(Model):
+    nodes = Param(2, minimum=1, maximum=3)
+    max_round = Bound(1, minimum=1)
+    crashes = Param(1, minimum=0)
+    N = Node(nodes)
+    round = Map(N, Int(0, max_round), init=0)
+
+    @action(n=N)
+    def advance(self, n):
+        within(self.round[n] < self.max_round)
+        self.round[n] += 1
+
+    @invariant
+    def stay_close(self):
+        return all(self.round[a] - self.round[b] < 3 for a in self.N for b in self.N)
+
+
+FREE = ["nodes", "max_round", "crashes"]
+
+
+def never():
+    return False
+
+
+def test_the_plan_raises_each_parameter_and_repeats_no_search():
+    searched = [{"max_round": 2, "crashes": 0}, {"nodes": 3}]
+    plan = [values for _, values in plan_hunt(Rounds(), FREE, searched)]
+    assert {"nodes": 2, "max_round": 3, "crashes": 0} in plan
+    assert {"nodes": 2, "max_round": 1, "crashes": 2} in plan
+    assert {"nodes": 2, "max_round": 2, "crashes": 0} not in plan
+    assert max(values["nodes"] for values in plan) == 2, "3 is the maximum, and has been searched"
+
+
+def test_a_violation_one_step_beyond_the_searched_bounds_is_found():
+    result = hunt(ModelBuild(Rounds), FREE, [{"max_round": 2}], seconds=600, interrupted=never)
+    assert result.violation.parameters["max_round"] == 3
+    assert result.violation.trace.property == "stay_close"
+
+
+@pytest.mark.slow
+def test_a_hunt_that_finds_nothing_ends_when_its_searches_do():
+    result = hunt(ModelBuild(Rounds), ["crashes"], [{}], seconds=600, interrupted=never)
+    assert result.violation is None
+    assert result.instances == 1
+
+
+class Haystack(Model):
+    """A violation 30 steps deep, among 10**10 combinations of independent counters."""
+
+    a = Int(0, 99, init=0)
+    b = Int(0, 99, init=0)
+    c = Int(0, 99, init=0)
+    d = Int(0, 99, init=0)
+    e = Int(0, 99, init=0)
+    depth = Int(0, 30, init=0)
+
+    @action(which=Int(0, 4))
+    def wander(self, which):
+        self.a = (self.a + int(which == 0)) % 100
+        self.b = (self.b + int(which == 1)) % 100
+        self.c = (self.c + int(which == 2)) % 100
+        self.d = (self.d + int(which == 3)) % 100
+        self.e = (self.e + int(which == 4)) % 100
+
+    @action
+    def dig(self):
+        require(self.depth < 30)
+        self.depth += 1
+
+    @invariant
+    def is_shallow(self):
+        return self.depth < 30
+
+
+class Triple(Model):
+    """The violating state has no new pair of values."""
+
+    a = Bool(init=False)
+    b = Bool(init=False)
+    c = Bool(init=False)
+
+    @action(which=Int(0, 2))
+    def flip(self, which):
+        self.a = self.a or which == 0
+        self.b = self.b or which == 1
+        self.c = self.c or which == 2
+
+    @invariant
+    def not_all(self):
+        return not (self.a and self.b and self.c)
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(("model", "steps"), [(Triple, 3), (Haystack, 30)])
+def test_the_novelty_search_finds_a_violation_in_few_states(model, steps):
+    # A breadth-first search of Haystack stores C(35, 6) = 1,623,160 states before it reaches depth 30.
+    options = SearchOptions(Limits(max_states=50_000), never, threads=1)
+    with Exploration(ModelBuild(model), model.model_properties(), options, NoveltySearch) as exploration:
+        assert len(exploration.result().trace.steps) - 1 == steps
