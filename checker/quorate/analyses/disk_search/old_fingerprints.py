@@ -21,8 +21,12 @@ from quorate.language.types import Type
 
 _FORMER_NAMES = ((property_template, "promise"), (step_property_template, "promise_of_steps"))
 """The decorators of the shipped property templates, with the names that their format-2 fingerprints contain."""
-_HOOKS = ("commit_up_to", "replace_log")
-"""The methods of the shipped Raft that its callers spelled out when these formats were written."""
+_HOOKS = {
+    "commit_up_to": (["self", "i", "n"], "self.commit_index[i] = n"),
+    "replace_log": (["self", "j", "entries"], "self.log[j] = entries"),
+}
+"""The methods of the shipped Raft that its callers spelled out when these formats were written, each with its
+parameters and body. Each body evaluates every parameter once, so inlining it does not change behavior."""
 
 
 class Format3Fingerprints(Fingerprinter):
@@ -50,7 +54,7 @@ class Format3WithoutHooks(Format3Fingerprints):
 
 
 class _HookInliner(ast.NodeTransformer):
-    """A replacer of each call of a hook by its body, if that is one assignment."""
+    """A replacer of each call of a hook by its body, unless the hook has been edited."""
 
     def __init__(self, find_hook: Callable[[str], ast.FunctionDef | None]) -> None:
         self.find_hook = find_hook
@@ -61,16 +65,15 @@ class _HookInliner(ast.NodeTransformer):
                 hook = self.find_hook(name)
             case _:
                 return node
-        if hook is None or len(hook.args.args) != 1 + len(arguments):
+        parameters, expected_body = _HOOKS[name]
+        if hook is None or ast.unparse(hook.args) != ", ".join(parameters) or len(parameters) != 1 + len(arguments):
             return node
-        match hook.body[ast.get_docstring(hook) is not None :]:
-            case [ast.Assign() as assignment]:
-                values = dict(zip((parameter.arg for parameter in hook.args.args), (owner, *arguments), strict=True))
-                # A free name of the hook could mean something else in its caller.
-                if all(part.id in values for part in ast.walk(assignment) if isinstance(part, ast.Name)):
-                    inlined: ast.stmt = _Substitution(values).visit(copy.deepcopy(assignment))
-                    return inlined
-        return node
+        body = hook.body[ast.get_docstring(hook) is not None :]
+        if hook.decorator_list or [ast.unparse(statement) for statement in body] != [expected_body]:
+            return node
+        values = dict(zip(parameters, (owner, *arguments), strict=True))
+        inlined: ast.stmt = _Substitution(values).visit(copy.deepcopy(body[0]))
+        return inlined
 
 
 class _Substitution(ast.NodeTransformer):

@@ -21,7 +21,6 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
-from quorate.search.verdicts import is_network_full
 
 FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS: 1.0}
 """The seconds that a search gets in the first round, not counting compilation."""
@@ -71,8 +70,7 @@ def hunt(
                 continue
             if values not in tried:
                 tried.append(values)
-            # A network's capacity is a limit of the search, which larger bounds may exceed.
-            if isinstance(result.verdict, Violated) and not is_network_full(result.verdict.trace):
+            if _is_bug(result):
                 return HuntResult(len(tried), time.process_time() - started, result, strategy)
             if isinstance(result.verdict, Inconclusive):
                 unfinished.append((strategy, values))
@@ -81,6 +79,14 @@ def hunt(
             break
         plan = unfinished
     return HuntResult(len(tried), time.process_time() - started)
+
+
+def _is_bug(result: CheckResult) -> bool:
+    """Return True for a violation, unless it only shows that a capacity was chosen for smaller bounds."""
+    if not isinstance(result.verdict, Violated):
+        return False
+    fault = result.verdict.trace.fault
+    return fault is None or fault.kind != "capacity"
 
 
 def _search(

@@ -276,17 +276,20 @@ class Prover:
 
 @dataclasses.dataclass(frozen=True)
 class FailedProof:
-    """A finished induction that did not prove all `goals`, with a factory for a solver of its queries."""
+    """A finished induction that did not prove all `goals`, with a factory for a solver of its queries.
+
+    `gaps` are the prover's at the end of that induction; it may have proved further lemmas since.
+    """
 
     prover: Prover
     make_solver: Callable[[], QuerySolver]
     goals: Sequence[int]
+    gaps: Mapping[int, ProofGap]
 
     @property
     def has_failed_lemma(self) -> bool:
         """True if a lemma failed, or a property that another proof relied on."""
-        gaps = self.prover.gaps
-        return any(number not in self.goals or isinstance(gap, LemmaUnproved) for number, gap in gaps.items())
+        return any(number not in self.goals or isinstance(gap, LemmaUnproved) for number, gap in self.gaps.items())
 
 
 class ProofExplainer:

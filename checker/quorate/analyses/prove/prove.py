@@ -157,7 +157,8 @@ def prove(
             if inference is not None and inference.lemmas:
                 session.candidates = [*candidates, *inference.lemmas]
                 # More hypotheses can make z3 time out on goals that it proved before, so keep the better attempt.
-                best = max(attempt(), best, key=lambda outcome: outcome.ranking_key)
+                # Of two equal attempts, a diagnosed one has more to say.
+                best = max(attempt(), best, key=lambda tried: (tried.ranking_key, bool(tried.diagnosis.obligations)))
                 inferred += inference.rendered
         failure = session.find_failure(build, best, explore_time)
     skipped = skipped_properties(model, properties)
@@ -350,7 +351,8 @@ class ProofSession:
             failed, free = instance, ()
         else:
             return attempt
-        if seconds <= 0 or isinstance(attempt.verdict, Violated) or self.stopped():
+        # The diagnosis asks about single steps, which need not preserve a lemma that is k-inductive.
+        if seconds <= 0 or self.k > 1 or isinstance(attempt.verdict, Violated) or self.stopped():
             return attempt
         # Imported lazily because a proof that succeeds does not need it.
         from quorate.analyses.prove.diagnosis.diagnose import diagnose
@@ -454,6 +456,7 @@ class ProofSession:
         with open_solver_pool(prover.make_solver, self.workers) as pool:
             prover.run(pool, targets, self.k)
             gaps = prover.gaps_of(targets)
+            failed = FailedProof(prover, prover.make_solver, targets, dict(prover.gaps)) if gaps else None
             has_proofs = bool(prover.proved_properties() & set(targets))
             no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
         seconds = self.exploration_seconds(explore_time)
@@ -476,7 +479,7 @@ class ProofSession:
             assumptions.annotate_all(lemma_results),
             assumptions,
             gaps,
-            failed=None if all_proved else FailedProof(prover, prover.make_solver, targets),
+            failed=failed,
             complete_search=_complete_search(results, explainer.reachable),
         )
 

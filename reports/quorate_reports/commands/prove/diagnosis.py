@@ -75,8 +75,8 @@ def explain_obligation(obligation: FailedObligation, result: ProofResult) -> Ite
                 yield "Either the protocol has a bug, or the lemma claims more than safety needs."
         case Finding.NOT_INDUCTIVE:
             yield (
-                f"A step breaks it{size}, from a state that a short search did not reach. "
-                "Either the protocol has a deep bug, or a lemma that excludes this state is missing."
+                f"A step breaks it{size}, from a state that may be unreachable. "
+                "Either the protocol has a bug, or a lemma that excludes this state is missing."
             )
         case Finding.NO_SMALL_COUNTEREXAMPLE:
             yield "z3 found neither a proof nor a counterexample in small instances. The prover may be at its limit."

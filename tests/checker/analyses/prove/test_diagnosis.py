@@ -274,3 +274,12 @@ def count_exceeds_rest(m):
 
 def count_reaches_half(m):
     return 2 * len(m.acks) >= m.servers
+
+
+@pytest.mark.slow
+def test_a_lemma_that_is_false_initially_names_no_action():
+    class StartsLoaded(LoadsEarly):
+        is_loaded = Bool(init=True)
+
+    obligation = only_obligation(quorate.prove(StartsLoaded, workers=1))
+    assert (obligation.property, obligation.actions, obligation.finding) == ("armed_first", (), Finding.FALSE)

@@ -73,11 +73,15 @@ def _methods(model: Model) -> Iterator[tuple[FunctionType, ast.FunctionDef]]:
 
 
 def _hooks_of(model: Model, lemma: Property) -> Iterator[_Hook]:
-    """Yield the methods that update a history variable which `lemma` reads."""
+    """Yield the helper methods that update a history variable which `lemma` reads."""
     cls = type(model)
     history = history_variables(cls)
     read = {node.attr for _, node in reachable_nodes(cls, lemma.functions) if isinstance(node, ast.Attribute)}
+    # An action or `@init` method is a whole step, which another step cannot be expected to call.
+    steps = {action.name for action in model.actions}
     for function, tree in _methods(model):
+        if function.__name__ in steps:
+            continue
         for name in sorted(history & read & set(map(written_variable, ast.walk(tree)))):
             written = {written_variable(node) for _, node in reachable_nodes(cls, [function])}
             yield _Hook(function, name, frozenset(model.variables.keys() & written - history))

@@ -52,7 +52,7 @@ def diagnose(
         for goal, found in failures.items()
     ]
     obligations.sort(key=lambda obligation: list(Finding).index(obligation.finding))
-    return Diagnosis(tuple(obligations), is_complete)
+    return Diagnosis(tuple(obligations), is_complete and not deadline.interrupted())
 
 
 def _instances_with_cti(failures: Sequence[_Failure]) -> list[SmallInstance]:
@@ -89,6 +89,7 @@ class _ObligationSearch:
     def __init__(self, failed: FailedProof, sizes: SmallSizes, deadline: Deadline, log: Callable[[str], None]) -> None:
         self.prover = failed.prover
         self.goals = failed.goals
+        self.first_failed = next(iter(failed.gaps))
         self.solver = failed.make_solver()
         self.sizes = sizes
         self.deadline = deadline
@@ -101,7 +102,7 @@ class _ObligationSearch:
         prover = self.prover
         proved = prover.proved_properties()
         # The first failure of the Houdini loop is certainly a cause, so start there in case time runs out.
-        needed = list(dict.fromkeys([*list(prover.gaps)[:1], *self.goals]))
+        needed = list(dict.fromkeys([self.first_failed, *self.goals]))
         for goal in needed:  # the list grows
             if goal in proved:
                 continue
@@ -110,6 +111,9 @@ class _ObligationSearch:
                 outcome = self._decide(goal, action)
                 if isinstance(outcome, _Failure):
                     yield goal, outcome
+                    if action == INITIATION:
+                        # Whether steps preserve a property that does not hold initially is of no interest.
+                        break
                 else:
                     lemmas.update(outcome.core)
             needed += sorted(lemmas - set(needed))
@@ -126,7 +130,7 @@ class _ObligationSearch:
         self.deadline.check()
         query = self._query(goal, action)
         # The first failure of the Houdini loop was asked with every lemma, so asking again would not help.
-        has_failed = known is not None and known.seconds > 0 and goal == next(iter(prover.gaps), None)
+        has_failed = known is not None and known.seconds > 0 and goal == self.first_failed
         if not has_failed:
             answer = self.solver.answer(dataclasses.replace(prover.restrict_to_uses(query), strategies=(True,)))
             if answer.status == "yes":

@@ -206,6 +206,7 @@ def _attempt_proof(
         proven = [number for number in targets if number in prover.proved_properties()]
         dead_actions = prover.find_dead_actions(pool) if proven else ()
         gaps = prover.gaps_of(targets)
+        failed = FailedProof(prover, lambda: solver, targets, dict(prover.gaps)) if gaps else None
         no_failure = prove_no_failure(prover, pool, solver.system) if proven else NoFailureProof()
     if gaps:
         left_out = [(prop, error) for prop, error in property_errors.items() if error is not None and prop not in goals]
@@ -224,7 +225,6 @@ def _attempt_proof(
     used |= no_failure.lemmas
     used_lemmas = [goal for goal in prover.indices if supported[goal].name in used and goal not in proven]
     lemma_results = assumptions.annotate_all(prover.result(goal, explainer) for goal in used_lemmas)
-    failed = FailedProof(prover, lambda: solver, targets) if len(proven) < len(targets) else None
     return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions, failed)
 
 
