@@ -11,7 +11,13 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_errors, missing_init_warnings, uninitialized_errors
 from quorate.compiler.compile_error import source_order
-from quorate.compiler.lowering.bodies import BodyLowerer, stored_variable_types
+from quorate.compiler.lowering.bodies import (
+    lower_action,
+    lower_property,
+    lower_to_fixpoint,
+    new_context,
+    stored_variable_types,
+)
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.refinement_mapping import mapping_errors
 from quorate.compiler.source import SourceCache
@@ -134,19 +140,19 @@ def _lower_actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[i
     for action in actions:
         if action.kind != "init":
             for network, message in _receive_sources(shared.model, action):
-                lowerer = BodyLowerer(shared, pure=False)
-                yield lowerer.lower_to_fixpoint(action.body, partial(lowerer.lower_action, action, network, message))
+                ctx = new_context(shared, pure=False)
+                yield lower_to_fixpoint(ctx, action.body, partial(lower_action, ctx, action, network, message))
 
 
 def _lower_condition(shared: SharedScope, declared: Property, predicate: Callable[..., bool]) -> ir.PropertyIR:
     """Lower one predicate of a property. On errors, record them in `shared` and return None."""
-    lowerer = BodyLowerer(shared, pure=True)
+    ctx = new_context(shared, pure=True)
     if (model := shared.model)._has_history:
         is_lemma = declared not in (*model.model_properties(), *model.constraints())
-        lowerer.sees_history = is_lemma or declared in model._selected_lemmas
+        ctx.sees_history = is_lemma or declared in model._selected_lemmas
     name = declared.name if declared.goal is None else predicate.__name__
     before = dict(shared.diagnostics)
-    lowered: ir.PropertyIR = lowerer.lower_to_fixpoint(predicate, partial(lowerer.lower_property, name, declared.kind))
+    lowered: ir.PropertyIR = lower_to_fixpoint(ctx, predicate, partial(lower_property, ctx, name, declared.kind))
     if isinstance(declared, TemplateProperty) and len(shared.diagnostics) > len(before):
         # The template's own code is correct, so blame the declaration that passed it unsuitable variables.
         span = declared.span_in(type(shared.model))
@@ -171,8 +177,8 @@ def _lower_inits(shared: SharedScope) -> Iterator[tuple[Action, ir.ActionIR]]:
     """Yield each `@init` method that can be lowered, with its IR."""
     for action in shared.model.actions:
         if action.kind == "init":
-            lowerer = BodyLowerer(shared, pure=False)
-            lowered = lowerer.lower_to_fixpoint(action.body, partial(lowerer.lower_action, action, None, None))
+            ctx = new_context(shared, pure=False)
+            lowered = lower_to_fixpoint(ctx, action.body, partial(lower_action, ctx, action, None, None))
             if lowered is not None:
                 yield action, lowered
 

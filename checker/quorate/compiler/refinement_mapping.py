@@ -12,7 +12,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_span
-from quorate.compiler.lowering.bodies import BodyLowerer, stored_variable_types
+from quorate.compiler.lowering.bodies import lower_action, lower_to_fixpoint, new_context, stored_variable_types
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError, Span
@@ -100,8 +100,8 @@ def compile_mapping(
     tree.decorator_list = []
     tree.body[-1:] = _store_statements(tree.args.args[0].arg, {name: values[name] for name in kinds}, tree.body[-1])
     step, shared = compile_function(tree, template, {}), SharedScope(extended, sources)
-    lowerer = BodyLowerer(shared, pure=False)
-    lowered = lowerer.lower_to_fixpoint(step, partial(lowerer.lower_action, Action("action", step), None, None))
+    ctx = new_context(shared, pure=False)
+    lowered = lower_to_fixpoint(ctx, step, partial(lower_action, ctx, Action("action", step), None, None))
     if shared.diagnostics:
         count = len(shared.diagnostics)
         message = f"{template.__name__} has {count} error{'s' * (count > 1)}"

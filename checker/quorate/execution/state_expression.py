@@ -14,8 +14,9 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.compiler.lowering.bodies import BodyLowerer
+from quorate.compiler.lowering.bodies import lower_to_fixpoint, new_context
 from quorate.compiler.lowering.scope import ModelRef, SharedScope
+from quorate.compiler.lowering.values import lower_value
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
@@ -116,24 +117,24 @@ class StateExpression:
     def _validate(self) -> None:
         """Lower the expression with the compiler, and raise UsageError for the first diagnostic."""
         shared = SharedScope(self.model, SourceCache())
-        lowerer = BodyLowerer(shared, pure=True)
+        ctx = new_context(shared, pure=True)
 
         def build() -> Any:
-            scope = lowerer.scope
+            scope = ctx.scope
             body = scope.function.tree.body[0]
             assert isinstance(body, ast.Return)
             assert body.value is not None
             scope.names |= dict.fromkeys(MODEL_NAMES, ModelRef(0))
             for name, value in self._constants.items():
                 kind = value._type if isinstance(value, NodeValue) else EnumType(type(value))
-                scope.names[name] = ir.Local(kind, lowerer.new_slot(kind))
-            expression = lowerer.lower_value(body.value)
+                scope.names[name] = ir.Local(kind, ctx.new_slot(kind))
+            expression = lower_value(ctx, body.value)
             if any(_is_oversized_shift(part) for part in walk_ir(expression)):
-                raise lowerer.error("Q305", f"it shifts a number by more than {MAX_SHIFT} bits", body.value)
+                raise ctx.error("Q305", f"it shifts a number by more than {MAX_SHIFT} bits", body.value)
             return expression
 
         try:
-            lowerer.lower_to_fixpoint(self.function, build)
+            lower_to_fixpoint(ctx, self.function, build)
         except (LoadError, RecursionError) as error:
             reason = error.message if isinstance(error, LoadError) else "it is nested too deeply"
             raise self._usage_error(reason, None) from None

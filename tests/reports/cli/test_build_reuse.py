@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.compiler.lowering.bodies import BodyLowerer
+from quorate.compiler.lowering.context import LoweringContext
 from quorate.search.exploration import Exploration
 
 TICKETS = '''\
@@ -75,9 +75,9 @@ def counted(monkeypatch):
 
     # A model with symbolic parameters counts as a separate instance.
     noted(
-        BodyLowerer,
-        "lower_to_fixpoint",
-        lambda it, code, _: (repr(it.model), it.model._resolver.is_concrete, code.__qualname__),
+        LoweringContext,
+        "commit_pass",
+        lambda it: (repr(it.model), it.model._resolver.is_concrete, it.call_stack[0].__qualname__),
     )
     noted(Exploration, "run", lambda it: (repr(it.model), "searched"))
     yield lambda: Counter(tuple(json.loads(line)) for line in Path("calls").read_text().splitlines())

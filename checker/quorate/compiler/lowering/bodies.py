@@ -12,9 +12,16 @@ from quorate.compiler.check_declarations import signature_error
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.ir_walk import nesting_depth
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, join
+from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.constant_tables import table_literal
-from quorate.compiler.lowering.scope import MAX_PASSES, ModelRef, Scope, StaticValue
-from quorate.compiler.lowering.statements import StatementLowerer
+from quorate.compiler.lowering.context import MAX_PASSES, LoweringContext
+from quorate.compiler.lowering.expressions import lower_expression
+from quorate.compiler.lowering.functions import lower_function_body
+from quorate.compiler.lowering.names import check_history_access
+from quorate.compiler.lowering.scope import ModelRef, Scope, SharedScope, StaticValue
+from quorate.compiler.lowering.statements import lower_block
+from quorate.compiler.lowering.values import as_value, lower_as
+from quorate.compiler.lowering.versions import version_guards
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.actions import Action
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
@@ -35,178 +42,192 @@ MAX_NESTING = 100
 """The limit on IR nesting, because every engine traverses the IR recursively. The bundled models reach 28."""
 
 
-class BodyLowerer(StatementLowerer):
-    """Lowerer for one action or property, which repeats its passes until the types of the locals converge."""
+def new_context(shared: SharedScope, *, pure: bool) -> LoweringContext:
+    """Return the context for lowering one action or, if `pure`, one property."""
+    return LoweringContext(shared, pure=pure, lower=lower_expression, lower_block=lower_block)
 
-    def lower_to_fixpoint(self, code: Callable[..., Any], build: Callable[[], Any]) -> Any:
-        """Repeat the lowering pass `build` on the function `code` until its locals' types converge; keep the last."""
-        function = self.shared.sources.function(code)
-        result = None
-        while True:
-            self.scope = Scope(function)
-            self.call_stack = [code]
-            try:
-                result = build()
-                self.reject_required_keywords()
-                if nesting_depth(result) > MAX_NESTING:
-                    raise self.nesting_error()
-            except CompileError as error:
-                self.record_error(error)
-            except RecursionError:
-                self.record_error(self.nesting_error())
-                break
-            if not self.types_changed or self.passes > MAX_PASSES:
-                break
-            self.start_pass()
-        self.commit_pass()
-        return result
 
-    def reject_required_keywords(self) -> None:
-        """Reject keyword-only parameters without a default, which actions and properties are never passed."""
-        function = self.scope.function
-        for argument in function.tree.args.kwonlyargs:
-            if argument.arg not in function.keyword_defaults:
-                construct = f"the keyword-only parameter {argument.arg} without a default"
-                raise self.unsupported(argument, construct, "remove the * before it, or give it a default")
+def lower_to_fixpoint(ctx: LoweringContext, code: Callable[..., Any], build: Callable[[], Any]) -> Any:
+    """Repeat the lowering pass `build` on the function `code` until its locals' types converge; keep the last."""
+    function = ctx.shared.sources.function(code)
+    result = None
+    while True:
+        ctx.scope = Scope(function)
+        ctx.call_stack = [code]
+        try:
+            result = build()
+            _reject_required_keywords(ctx)
+            if nesting_depth(result) > MAX_NESTING:
+                raise _nesting_error(ctx)
+        except CompileError as error:
+            ctx.record_error(error)
+        except RecursionError:
+            ctx.record_error(_nesting_error(ctx))
+            break
+        if not ctx.types_changed or ctx.passes > MAX_PASSES:
+            break
+        ctx.start_pass()
+    ctx.commit_pass()
+    return result
 
-    def nesting_error(self) -> CompileError:
-        construct = f"an `elif` chain or expression nested more than about {MAX_NESTING} levels deep"
-        hint = "replace `elif` with `if` and early returns, or split the expression into local variables"
-        return self.error("Q101", f"{construct} is not supported in a model", None, hint)
 
-    def local_types(self) -> tuple[Type, ...]:
-        return tuple(NOTHING if kind is None else kind for kind in self.slot_types)
+def _reject_required_keywords(ctx: LoweringContext) -> None:
+    """Reject keyword-only parameters without a default, which actions and properties are never passed."""
+    function = ctx.scope.function
+    for argument in function.tree.args.kwonlyargs:
+        if argument.arg not in function.keyword_defaults:
+            construct = f"the keyword-only parameter {argument.arg} without a default"
+            raise ctx.unsupported(argument, construct, "remove the * before it, or give it a default")
 
-    def lower_action(self, action: Action, network: int | None, message: MessageType | None) -> ir.ActionIR:
-        """Lower an action. For a receive action, `network` is the variable index and `message` the type received."""
-        scope, function = self.scope, self.scope.function
-        parameters = function.parameters
-        error = signature_error(action, function, self.model.types)
-        if error is not None:
-            min_parameters = 1 if action.message is None else 2
-            if error.diagnostic.code != "Q601" or len(parameters) < min_parameters:
-                raise error
-            # Continue, so that errors in the body are reported too.
-            self.record_error(error)
-        scope.names[parameters[0]] = ModelRef(0)
-        choices: list[ir.Choice] = []
-        prelude: list[ir.Assign] = []
-        remaining = parameters[1:]
-        if action.message is not None:
-            messages = self.message_domain(action.message, network, message)
-            slot = self.new_slot(messages.type)
-            scope.names[remaining[0]] = self.upcast_message(ir.Local(messages.type, slot), action.message, prelude)
-            choices.append(ir.Choice(remaining.pop(0), slot, messages))
-        scope.poisoned |= set(remaining) - set(action.arguments)
-        for name, kind in action.arguments.items():
-            if name not in remaining:
-                continue
-            slot = self.new_slot(kind)
-            # The domain may depend on earlier arguments.
-            collection = action.contents.get(name)
-            domain: ir.Domain = ir.AllOf(kind)
-            if isinstance(collection, StateDomain):
-                self.check_domain_type(action, collection, kind)
-                domain = self.state_collection_domain(collection, choices)
-            elif collection is not None:
-                domain = self.constant_table_domain(collection, kind)
-            scope.names[name] = ir.Local(kind, slot)
-            choices.append(ir.Choice(name, slot, domain))
-        body: tuple[ir.Statement, ...] = (*prelude, *self.version_guards(choices), self.lower_function_body(function))
-        return ir.ActionIR(action.name, tuple(choices), network, body, self.local_types())
 
-    def constant_table_domain(self, table: ConstantsDomain, kind: Type) -> ir.Domain:
-        """Return the domain of the distinct values in a module-level constant table."""
-        literal = table_literal(frozenset(table.constants), self.scope.function.tree)
-        assert literal is not None
-        return ir.Elements(kind, self.lower_as(literal, infer_set_type(kind, len(table.constants), None)))
+def _nesting_error(ctx: LoweringContext) -> CompileError:
+    construct = f"an `elif` chain or expression nested more than about {MAX_NESTING} levels deep"
+    hint = "replace `elif` with `if` and early returns, or split the expression into local variables"
+    return ctx.error("Q101", f"{construct} is not supported in a model", None, hint)
 
-    def check_domain_type(self, action: Action, contents: StateDomain, kind: Type) -> None:
-        """Raise CompileError if a subclass has redeclared a collection, and its elements no longer fit the argument."""
-        self.check_history_access(contents.name, None)
-        declared = self.model._declared.get(contents.name)
-        element = None if declared is None else replace(contents, variable=declared).element
-        actual = None if element is None else self.model._resolver.type(element)
-        if actual is None or join(actual, kind) != kind:
-            message = f"{action.name} chooses from {contents}, which a subclass redeclares with other elements"
-            raise self.error("Q301", message, None, f"redeclare {action.name} there too, with its decorator")
 
-    def state_collection_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
-        """Return the domain of the distinct elements of a collection in the state."""
-        arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
-        value: ir.Expr = ir.Variable(self.model.variables[contents.name], self.shared.variables.index(contents.name))
-        for key in contents.keys:
-            assert isinstance(value.type, MapType)
-            value = ir.Index(value.type.value_type, value, arguments[key], self.new_site("key", None, is_written=False))
-        assert isinstance(value.type, SetType | SeqType | BagType)
-        element = value.type.element
-        if not isinstance(value.type, SetType):
-            slot = self.new_slot(element)
-            loop = ir.Loop(slot, ir.Elements(element, value), (), ())
-            kind = infer_set_type(element, value.type.max_elements, None)
-            site = self.new_site("capacity", None, is_written=False)
-            value = ir.Fold(kind, "set", (loop,), ir.Local(element, slot), None, site)
-        return ir.Elements(element, value)
+def _local_types(ctx: LoweringContext) -> tuple[Type, ...]:
+    return tuple(NOTHING if kind is None else kind for kind in ctx.slot_types)
 
-    def upcast_message(self, message: ir.Local, kind: MessageType | UnionType, prelude: list[ir.Assign]) -> ir.Local:
-        """Convert a received message to the type that the action declares, which may be a union."""
-        if kind == message.type:
-            return message
-        slot = self.new_slot(kind)
-        prelude.append(ir.Assign(slot, ir.Convert(kind, message, self.new_site("range", None))))
-        return ir.Local(kind, slot)
 
-    def message_domain(
-        self, declared: MessageType | UnionType, network: int | None, message: MessageType | None
-    ) -> ir.Elements:
-        if network is None or message is None:
-            raise self.error("Q603", f"no network carries {declared.describe()}", None, "list it in Network(...)")
-        kind = list(self.model.variables.values())[network]
-        assert isinstance(kind, NetworkType)
-        return ir.Elements(message, ir.Variable(kind.contents, network), kind.messages.index(message))
+def lower_action(ctx: LoweringContext, action: Action, network: int | None, message: MessageType | None) -> ir.ActionIR:
+    """Lower an action. For a receive action, `network` is the variable index and `message` the type received."""
+    scope = ctx.scope
+    function = ctx.scope.function
+    parameters = function.parameters
+    error = signature_error(action, function, ctx.model.types)
+    if error is not None:
+        min_parameters = 1 if action.message is None else 2
+        if error.diagnostic.code != "Q601" or len(parameters) < min_parameters:
+            raise error
+        # Continue, so that errors in the body are reported too.
+        ctx.record_error(error)
+    scope.names[parameters[0]] = ModelRef(0)
+    choices: list[ir.Choice] = []
+    prelude: list[ir.Assign] = []
+    remaining = parameters[1:]
+    if action.message is not None:
+        messages = _message_domain(ctx, action.message, network, message)
+        slot = ctx.new_slot(messages.type)
+        scope.names[remaining[0]] = _upcast_message(ctx, ir.Local(messages.type, slot), action.message, prelude)
+        choices.append(ir.Choice(remaining.pop(0), slot, messages))
+    scope.poisoned |= set(remaining) - set(action.arguments)
+    for name, kind in action.arguments.items():
+        if name not in remaining:
+            continue
+        slot = ctx.new_slot(kind)
+        # The domain may depend on earlier arguments.
+        collection = action.contents.get(name)
+        domain: ir.Domain = ir.AllOf(kind)
+        if isinstance(collection, StateDomain):
+            _check_domain_type(ctx, action, collection, kind)
+            domain = _state_collection_domain(ctx, collection, choices)
+        elif collection is not None:
+            domain = _constant_table_domain(ctx, collection, kind)
+        scope.names[name] = ir.Local(kind, slot)
+        choices.append(ir.Choice(name, slot, domain))
+    body: tuple[ir.Statement, ...] = (*prelude, *version_guards(ctx, choices), lower_function_body(ctx, function))
+    return ir.ActionIR(action.name, tuple(choices), network, body, _local_types(ctx))
 
-    def lower_property(self, name: str, kind: str) -> ir.PropertyIR:
-        function, scope = self.scope.function, self.scope
-        defaults = function.code.__defaults__ or ()
-        parameters = function.parameters[: len(function.parameters) - len(defaults)]
-        arity = 2 if kind == "step_invariant" else 1
-        if len(parameters) != arity:
-            expected = "two parameters, the old and the new state" if arity == 2 else "one parameter, the model"
-            hint = f"write def {name}(old, new)"
-            if arity == 1:
-                hint = f"write def {name}(self); to quantify over workers, write all(... for w in self.Worker)"
-                if kind in TEMPORAL_KINDS:
-                    binder = f"{parameters[-1]}=T"
-                    formulas = {"leads_to": f"leads_to(p, q, {binder})", "temporal": f"always(..., {binder})"}
-                    example = formulas.get(kind, f"@{kind}({binder})")
-                    hint = f"declare the argument's type, where T is a type of the model: {example}"
-            raise self.error("Q604", f"{name} must take {expected}", None, hint)
-        for position, parameter in enumerate(parameters):
-            scope.names[parameter] = ModelRef(arity - 1 - position)
-        for parameter, value in zip(function.parameters[len(parameters) :], defaults, strict=True):
-            scope.names[parameter] = self.as_value(StaticValue(value), None)
-        body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
-        if len(body) == 1 and isinstance(body[0], ast.Return) and body[0].value is not None:
-            condition = self.lower_condition(body[0].value)
-        else:
-            if isinstance(body[-1], ast.Expr | ast.Assert) and not any(
-                isinstance(n, ast.Return) for n in function.nodes
-            ):
-                hint = "write return before the condition that must hold"
-                raise self.error("Q605", f"{name} returns nothing", body[-1], hint)
-            block = self.lower_function_body(function)
-            if scope.result is None:
-                raise self.error("Q605", f"{name} returns nothing", None, "return the condition that must hold")
-            if self.diagnostics or (returned := self.slot_types[scope.result]) is None:
-                raise CascadingError("Q605", f"the return type of {name} is unknown", scope.function.name_span())
-            if returned == OptionType(BOOL):
-                message = f"{name} returns None on some path"
-                raise self.error("Q605", message, None, "return True or False on every path")
-            if returned.describe() != "Bool":
-                raise self.error("Q605", f"{name} returns {returned.describe()}, not a boolean", None)
-            condition = ir.Do(returned, (block,), ir.Local(returned, scope.result))
-        doc = (function.code.__doc__ or "").strip()
-        return ir.PropertyIR(name, kind, condition, self.local_types(), doc)
+
+def _constant_table_domain(ctx: LoweringContext, table: ConstantsDomain, kind: Type) -> ir.Domain:
+    """Return the domain of the distinct values in a module-level constant table."""
+    literal = table_literal(frozenset(table.constants), ctx.scope.function.tree)
+    assert literal is not None
+    return ir.Elements(kind, lower_as(ctx, literal, infer_set_type(kind, len(table.constants), None)))
+
+
+def _check_domain_type(ctx: LoweringContext, action: Action, contents: StateDomain, kind: Type) -> None:
+    """Raise CompileError if a subclass has redeclared a collection, and its elements no longer fit the argument."""
+    check_history_access(ctx, contents.name, None)
+    declared = ctx.model._declared.get(contents.name)
+    element = None if declared is None else replace(contents, variable=declared).element
+    actual = None if element is None else ctx.model._resolver.type(element)
+    if actual is None or join(actual, kind) != kind:
+        message = f"{action.name} chooses from {contents}, which a subclass redeclares with other elements"
+        raise ctx.error("Q301", message, None, f"redeclare {action.name} there too, with its decorator")
+
+
+def _state_collection_domain(ctx: LoweringContext, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
+    """Return the domain of the distinct elements of a collection in the state."""
+    arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
+    value: ir.Expr = ir.Variable(ctx.model.variables[contents.name], ctx.shared.variables.index(contents.name))
+    for key in contents.keys:
+        assert isinstance(value.type, MapType)
+        value = ir.Index(value.type.value_type, value, arguments[key], ctx.new_site("key", None, is_written=False))
+    assert isinstance(value.type, SetType | SeqType | BagType)
+    element = value.type.element
+    if not isinstance(value.type, SetType):
+        slot = ctx.new_slot(element)
+        loop = ir.Loop(slot, ir.Elements(element, value), (), ())
+        kind = infer_set_type(element, value.type.max_elements, None)
+        site = ctx.new_site("capacity", None, is_written=False)
+        value = ir.Fold(kind, "set", (loop,), ir.Local(element, slot), None, site)
+    return ir.Elements(element, value)
+
+
+def _upcast_message(
+    ctx: LoweringContext, message: ir.Local, kind: MessageType | UnionType, prelude: list[ir.Assign]
+) -> ir.Local:
+    """Convert a received message to the type that the action declares, which may be a union."""
+    if kind == message.type:
+        return message
+    slot = ctx.new_slot(kind)
+    prelude.append(ir.Assign(slot, ir.Convert(kind, message, ctx.new_site("range", None))))
+    return ir.Local(kind, slot)
+
+
+def _message_domain(
+    ctx: LoweringContext, declared: MessageType | UnionType, network: int | None, message: MessageType | None
+) -> ir.Elements:
+    if network is None or message is None:
+        raise ctx.error("Q603", f"no network carries {declared.describe()}", None, "list it in Network(...)")
+    kind = list(ctx.model.variables.values())[network]
+    assert isinstance(kind, NetworkType)
+    return ir.Elements(message, ir.Variable(kind.contents, network), kind.messages.index(message))
+
+
+def lower_property(ctx: LoweringContext, name: str, kind: str) -> ir.PropertyIR:
+    function = ctx.scope.function
+    scope = ctx.scope
+    defaults = function.code.__defaults__ or ()
+    parameters = function.parameters[: len(function.parameters) - len(defaults)]
+    arity = 2 if kind == "step_invariant" else 1
+    if len(parameters) != arity:
+        expected = "two parameters, the old and the new state" if arity == 2 else "one parameter, the model"
+        hint = f"write def {name}(old, new)"
+        if arity == 1:
+            hint = f"write def {name}(self); to quantify over workers, write all(... for w in self.Worker)"
+            if kind in TEMPORAL_KINDS:
+                binder = f"{parameters[-1]}=T"
+                formulas = {"leads_to": f"leads_to(p, q, {binder})", "temporal": f"always(..., {binder})"}
+                example = formulas.get(kind, f"@{kind}({binder})")
+                hint = f"declare the argument's type, where T is a type of the model: {example}"
+        raise ctx.error("Q604", f"{name} must take {expected}", None, hint)
+    for position, parameter in enumerate(parameters):
+        scope.names[parameter] = ModelRef(arity - 1 - position)
+    for parameter, value in zip(function.parameters[len(parameters) :], defaults, strict=True):
+        scope.names[parameter] = as_value(ctx, StaticValue(value), None)
+    body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
+    if len(body) == 1 and isinstance(body[0], ast.Return) and body[0].value is not None:
+        condition = lower_condition(ctx, body[0].value)
+    else:
+        if isinstance(body[-1], ast.Expr | ast.Assert) and not any(isinstance(n, ast.Return) for n in function.nodes):
+            hint = "write return before the condition that must hold"
+            raise ctx.error("Q605", f"{name} returns nothing", body[-1], hint)
+        block = lower_function_body(ctx, function)
+        if scope.result is None:
+            raise ctx.error("Q605", f"{name} returns nothing", None, "return the condition that must hold")
+        if ctx.diagnostics or (returned := ctx.slot_types[scope.result]) is None:
+            raise CascadingError("Q605", f"the return type of {name} is unknown", scope.function.name_span())
+        if returned == OptionType(BOOL):
+            message = f"{name} returns None on some path"
+            raise ctx.error("Q605", message, None, "return True or False on every path")
+        if returned.describe() != "Bool":
+            raise ctx.error("Q605", f"{name} returns {returned.describe()}, not a boolean", None)
+        condition = ir.Do(returned, (block,), ir.Local(returned, scope.result))
+    doc = (function.code.__doc__ or "").strip()
+    return ir.PropertyIR(name, kind, condition, _local_types(ctx), doc)
 
 
 def stored_variable_types(model: Model) -> tuple[tuple[str, Type], ...]:

@@ -43,7 +43,8 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
         return ir.Do(target, (ir.Assign(temp.slot, value),), rebuilt)
     if isinstance(inner, MapType):
         assert isinstance(target, MapType)
-        temp, key = ir.Local(inner, new_slot(inner)), ir.Local(inner.key_type, new_slot(inner.key_type))
+        temp = ir.Local(inner, new_slot(inner))
+        key = ir.Local(inner.key_type, new_slot(inner.key_type))
         cell = ir.Index(inner.value_type, temp, key, site)
         loop = ir.Loop(key.slot, ir.AllOf(key.type), (), ())
         rebuilt = ir.Fold(target, "map", (loop,), build_conversion(cell, target.value_type, site, new_slot), None, site)

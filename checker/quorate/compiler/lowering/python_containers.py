@@ -32,7 +32,8 @@ def inherit_tags(shape: Shape, *sources: Type) -> Shape:
     if attribute is None:
         return shape
     if isinstance(shape, OptionType):
-        inner, builtins = inherit_tags(shape.of, *unwrapped), shape.made_as
+        inner = inherit_tags(shape.of, *unwrapped)
+        builtins = shape.made_as
     else:
         matching = [source for source in unwrapped if type(source) is type(shape)]
         inner = inherit_tags(getattr(shape, attribute), *(getattr(source, attribute) for source in matching))

@@ -9,11 +9,25 @@ from typing import Any
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.lowering import desugar
-from quorate.compiler.lowering.calls import MUTATING_METHODS
 from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
+from quorate.compiler.lowering.collection_methods import MUTATING_METHODS, unknown_method_error
+from quorate.compiler.lowering.collections import element_type, is_subtype
+from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
+from quorate.compiler.lowering.functions import positional_args
+from quorate.compiler.lowering.membership import contains
+from quorate.compiler.lowering.operators import concatenate
 from quorate.compiler.lowering.scope import ModelRef
-from quorate.compiler.lowering.versions import VersionLowerer
+from quorate.compiler.lowering.unions import replace_field
+from quorate.compiler.lowering.values import (
+    as_value,
+    convert,
+    describe_value,
+    hoist,
+    lower_as,
+    lower_value,
+    network_type,
+)
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declaration_hints import suggest_declaration
@@ -33,204 +47,224 @@ from quorate.language.types import (
 DECLARE_VARIABLE_HINT = "declare a state variable in the class body instead"
 
 
-class WriteLowerer(VersionLowerer):
-    def lower_target(self, node: ast.expr) -> ir.Target:
-        """Lower an assignment target to a state variable and a path of fields, keys and indices into it."""
-        if self.pure:
-            advice = "properties and helpers inside expressions are read-only; in an action, write x = self.helper()"
-            raise self.error("Q504", "the state cannot be changed here", node, advice)
-        match node:
-            case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), ModelRef):
-                if attribute not in self.model.variables:
-                    self.lower(node)  # Raises a more specific error if the attribute does not exist.
-                    raise self.not_a_variable_error(attribute, node)
-                idx = self.shared.variables.index(attribute)
-                value = self.as_value(self.lower(node), node)
-                return ir.Target(value.type, idx, ())
-            case ast.Attribute(owner, attribute):
-                parent = self.lower_target(owner)
-                if not isinstance(parent.type, RecordType):
-                    fix = "store the record as a whole" if isinstance(parent.type, OptionType) else None
-                    raise self.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, fix)
-                if attribute not in parent.type.fields:
-                    suggestion = did_you_mean(attribute, parent.type.fields)
-                    raise self.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, suggestion)
-                return ir.Target(parent.type.fields[attribute], parent.variable, (*parent.path, attribute))
-            case ast.Subscript(owner, idx) if not isinstance(idx, ast.Slice):
-                parent = self.lower_target(owner)
-                match parent.type:
-                    case MapType(key_type=key_type, value_type=kind):
-                        key = self.convert(self.lower_value(idx, key_type), key_type, idx, "key")
-                        step = (key, self.new_site("key", node))
-                    case SeqType(element=kind):
-                        step = (
-                            self.convert(self.lower_value(idx), WIDE_INT, idx, "none"),
-                            self.new_site("index", node),
-                        )
-                    case _:
-                        raise self.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
-                return ir.Target(kind, parent.variable, (*parent.path, step))
-        root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
-        if root in self.scope.poisoned:
-            raise CascadingError("Q503", f"{root} has no value because of an earlier error", self.span(node))
-        if root and root not in self.scope.names and root not in self.scope.function.local_names:
-            raise self.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
-        hint = "locals are copies: write to self.variable[...]"
-        raise self.error("Q503", "only state variables can be modified in place", node, hint)
+def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
+    """Lower an assignment target to a state variable and a path of fields, keys and indices into it."""
+    if ctx.pure:
+        advice = "properties and helpers inside expressions are read-only; in an action, write x = self.helper()"
+        raise ctx.error("Q504", "the state cannot be changed here", node, advice)
+    match node:
+        case ast.Attribute(ast.Name() as name, attribute) if isinstance(ctx.scope.names.get(name.id), ModelRef):
+            if attribute not in ctx.model.variables:
+                ctx.lower(node)  # Raises a more specific error if the attribute does not exist.
+                raise _not_a_variable_error(ctx, attribute, node)
+            idx = ctx.shared.variables.index(attribute)
+            value = as_value(ctx, ctx.lower(node), node)
+            return ir.Target(value.type, idx, ())
+        case ast.Attribute(owner, attribute):
+            parent = lower_target(ctx, owner)
+            if not isinstance(parent.type, RecordType):
+                fix = "store the record as a whole" if isinstance(parent.type, OptionType) else None
+                raise ctx.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, fix)
+            if attribute not in parent.type.fields:
+                suggestion = did_you_mean(attribute, parent.type.fields)
+                raise ctx.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, suggestion)
+            return ir.Target(parent.type.fields[attribute], parent.variable, (*parent.path, attribute))
+        case ast.Subscript(owner, idx) if not isinstance(idx, ast.Slice):
+            parent = lower_target(ctx, owner)
+            match parent.type:
+                case MapType(key_type=key_type, value_type=kind):
+                    key = convert(ctx, lower_value(ctx, idx, key_type), key_type, idx, "key")
+                    step = (key, ctx.new_site("key", node))
+                case SeqType(element=kind):
+                    step = (
+                        convert(ctx, lower_value(ctx, idx), WIDE_INT, idx, "none"),
+                        ctx.new_site("index", node),
+                    )
+                case _:
+                    raise ctx.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
+            return ir.Target(kind, parent.variable, (*parent.path, step))
+    root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
+    if root in ctx.scope.poisoned:
+        raise CascadingError("Q503", f"{root} has no value because of an earlier error", ctx.span(node))
+    if root and root not in ctx.scope.names and root not in ctx.scope.function.local_names:
+        raise ctx.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
+    hint = "locals are copies: write to self.variable[...]"
+    raise ctx.error("Q503", "only state variables can be modified in place", node, hint)
 
-    def not_a_variable_error(self, name: str, node: ast.AST) -> CompileError:
-        """Return the compile error for writing to a model attribute that is not a state variable."""
-        if name in self.model.parameters():
-            hint = "make it a state variable: declare it as Int(lo, hi, init=...)"
-            return self.error("Q501", f"{name} is a parameter and cannot be assigned", node, hint)
-        if name in self.model.types:
-            message = f"{name} is a type, not a state variable"
-            return self.error("Q502", message, node, f"give it init=... to make {name} a state variable")
-        declared = type(self.model).lookup(name)
-        is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
-        suggestion = did_you_mean(name, self.model.variables) if is_method else None
-        hint = suggestion or f"declare it as one: {name} = {suggest_declaration(declared)}"
-        return self.error("Q502", f"{name} is not a state variable", node, hint)
 
-    def has_variant_on_path(self, node: ast.expr) -> bool:
-        """Return True if an access path, or any prefix of it, has an optional or union type."""
-        while isinstance(node, ast.Attribute | ast.Subscript):
-            lowered = self.lower(node)
-            if not isinstance(lowered, ir.Expr):
-                return False
-            if isinstance(lowered.type, OptionType | UnionType):
-                return True
-            node = node.value
-        return False
+def _not_a_variable_error(ctx: LoweringContext, name: str, node: ast.AST) -> CompileError:
+    """Return the compile error for writing to a model attribute that is not a state variable."""
+    if name in ctx.model.parameters():
+        hint = "make it a state variable: declare it as Int(lo, hi, init=...)"
+        return ctx.error("Q501", f"{name} is a parameter and cannot be assigned", node, hint)
+    if name in ctx.model.types:
+        message = f"{name} is a type, not a state variable"
+        return ctx.error("Q502", message, node, f"give it init=... to make {name} a state variable")
+    declared = type(ctx.model).lookup(name)
+    is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
+    suggestion = did_you_mean(name, ctx.model.variables) if is_method else None
+    hint = suggestion or f"declare it as one: {name} = {suggest_declaration(declared)}"
+    return ctx.error("Q502", f"{name} is not a state variable", node, hint)
 
-    def set_variant_field(self, target: ast.Attribute, value: ir.Expr, setup: list[ir.Statement]) -> list[ir.Statement]:
-        """Assign to a field of an optional or union-typed record by rebuilding and storing the whole record."""
-        owner = target.value
-        record = self.lower_value(owner)
-        if isinstance(record.type, OptionType):
-            record = ir.Convert(record.type.of, record, self.new_site("none", target))
-        temps: list[ir.Assign] = []
-        record, value = self.hoist(record, temps), self.hoist(value, temps)
-        setup += temps
-        updated = self.replace_field(record, target.attr, value, target)
-        if isinstance(owner, ast.Attribute) and self.has_variant_on_path(owner.value):
-            return self.set_variant_field(owner, updated, setup)
-        lvalue = self.lower_target(owner)
-        return [*setup, ir.Store(lvalue, self.convert(updated, lvalue.type, target))]
 
-    def lower_mutating_call(self, node: ast.Call, function: ast.Attribute) -> list[ir.Statement]:
-        """Lower a method call that mutates a collection or network in the state."""
-        name = function.attr
-        owner = self.as_value(self.lower(function.value), function.value)
-        if isinstance(function.value, ast.Name):
-            raise self.local_mutation_error(function.value, name, node, owner.type)
-        if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
-            raise self.unknown_method_error(function, owner.type, node)
-        arguments = self.positional_args(node)
-        network = self.network_type(owner)
-        if network is not None:
-            return self.lower_network_call(name, network, node, function.value)
-        if isinstance(owner.type, SeqType) and (
-            stmts := desugar.expand_insert_or_remove(function.value, name, arguments, node)
-        ):
-            return list(self.lower_block(stmts))
-        in_variant = isinstance(function.value, ast.Attribute) and self.has_variant_on_path(function.value.value)
-        kind: Any = owner.type if in_variant else self.lower_target(function.value).type
-        if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
-            updated = desugar.mutation_as_operator(function.value, name, arguments[0], node)
-            inner = non_optional(kind)
-            if updated is not None and isinstance(inner, SetType | SeqType):
-                stored = self.convert(self.lower_value(updated), kind, node, "capacity")
-                if isinstance(function.value, ast.Attribute) and in_variant:
-                    return self.set_variant_field(function.value, stored, [])
-                return [ir.Store(self.lower_target(function.value), stored)]
-        lvalue = self.lower_target(function.value)
-        if name not in MUTATING_METHODS or not isinstance(lvalue.type, MUTATING_METHODS[name]):
-            raise self.unknown_method_error(function, lvalue.type, node)
-        kind = lvalue.type
-        arity = {"add": 1, "discard": 1, "append": 1, "extend": 1, "clear": 0}.get(name)
-        if len(arguments) != arity and not (name == "pop" and len(arguments) <= 1):
-            raise self.error("Q210", f"{name} takes {arity} argument{'s' * (arity != 1)}", node)
-        if name == "extend":
-            suffix = self.lower_value(arguments[0], kind)
-            if not isinstance(suffix.type, SeqType):
-                raise self.error("Q301", f"expected a sequence, got {self.describe(suffix)}", arguments[0])
-            return [ir.Store(lvalue, self.convert(self.concatenate(owner, suffix, node), kind, node))]
-        if name == "pop":
-            position = self.lower_value(arguments[0]) if arguments else ir.Const(WIDE_INT, -1)
-            return [ir.Update(lvalue, "pop", (self.convert(position, WIDE_INT, node),), self.new_site("index", node))]
-        if name == "discard":
-            return self.lower_discard(lvalue, owner, self.lower_value(arguments[0], kind.element), node)
-        parts = tuple(self.lower_as(argument, kind.element) for argument in arguments)
-        return [ir.Update(lvalue, name, parts, self.new_site("capacity", node))]
+def has_variant_on_path(ctx: LoweringContext, node: ast.expr) -> bool:
+    """Return True if an access path, or any prefix of it, has an optional or union type."""
+    while isinstance(node, ast.Attribute | ast.Subscript):
+        lowered = ctx.lower(node)
+        if not isinstance(lowered, ir.Expr):
+            return False
+        if isinstance(lowered.type, OptionType | UnionType):
+            return True
+        node = node.value
+    return False
 
-    def local_mutation_error(self, local: ast.Name, method: str, node: ast.Call, kind: Type) -> CompileError:
-        """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
-        if local.id not in self.scope.names:
-            return self.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
-        operands = {
-            "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
-            "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
-        }
-        operator = "|" if isinstance(kind, SetType) else "+"
-        hint = (
-            f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}, or modify the state through self"
-        )
-        return self.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
 
-    def lower_discard(self, lvalue: ir.Target, container: ir.Expr, item: ir.Expr, node: ast.Call) -> list[ir.Statement]:
-        """Lower `discard(item)`. An item outside the element type is ignored instead of causing a runtime error."""
-        element = self.element_type(container.type, node)
-        prelude: list[ir.Assign] = []
-        if not self.is_subtype(item.type, element):
-            item = self.hoist(item, prelude)
-        update = ir.Update(lvalue, "discard", (self.convert(item, element, node),), self.new_site("capacity", node))
-        if self.is_subtype(item.type, element):
-            return [update]
-        return [*prelude, ir.Branch(self.contains(container, item, node), (update,), ())]
+def set_variant_field(
+    ctx: LoweringContext, target: ast.Attribute, value: ir.Expr, setup: list[ir.Statement]
+) -> list[ir.Statement]:
+    """Assign to a field of an optional or union-typed record by rebuilding and storing the whole record."""
+    owner = target.value
+    record = lower_value(ctx, owner)
+    if isinstance(record.type, OptionType):
+        record = ir.Convert(record.type.of, record, ctx.new_site("none", target))
+    temps: list[ir.Assign] = []
+    record = hoist(ctx, record, temps)
+    value = hoist(ctx, value, temps)
+    setup += temps
+    updated = replace_field(ctx, record, target.attr, value, target)
+    if isinstance(owner, ast.Attribute) and has_variant_on_path(ctx, owner.value):
+        return set_variant_field(ctx, owner, updated, setup)
+    lvalue = lower_target(ctx, owner)
+    return [*setup, ir.Store(lvalue, convert(ctx, updated, lvalue.type, target))]
 
-    def lower_network_call(self, name: str, kind: NetworkType, node: ast.Call, network: ast.expr) -> list[ir.Statement]:
-        if name not in ("send", "discard"):
-            raise self.error("Q212", f"a network has no method {name}", node, "use send or discard")
-        lvalue = self.lower_target(network)
-        if len(node.args) != 1 or node.keywords:
-            raise self.error("Q210", f"{name} takes one message", node)
-        if kind.form == "fifo":
-            return self.lower_fifo_send(name, lvalue, kind, node)
-        if name == "discard":
-            contents = self.as_value(self.lower(network), network)
-            return self.lower_discard(lvalue, contents, self.lower_value(node.args[0], kind.union), node)
-        message = self.lower_as(node.args[0], kind.union)
-        return [ir.Update(lvalue, "add", (message,), self.new_site("capacity", node))]
 
-    def lower_fifo_send(self, name: str, lvalue: ir.Target, kind: Any, node: ast.Call) -> list[ir.Statement]:
-        if name != "send":
-            raise self.error("Q212", "a message leaves a FIFO network only by being received", node)
-        value = self.lower_value(node.args[0])
-        slot = self.new_slot(value.type)
-        message = ir.Local(value.type, slot)
-        if isinstance(value.type, UnionType):
-            # A type that the network does not carry fails the conversion to the last carried type.
-            carried = [option for option in value.type.options if option.name in record_names(kind.union)]
-            if not carried:
-                problem = f"this is {self.describe(value)}, which the network does not carry"
-                raise self.error("Q301", problem, node.args[0])
-            *others, last = carried
-            sent = self.enqueue(ir.Convert(last, message, self.new_site("range", node)), lvalue, kind, node)
-            for option in reversed(others):
-                enqueue = self.enqueue(ir.Convert(option, message, self.new_site("range", node)), lvalue, kind, node)
-                sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
-            return [ir.Assign(slot, value), sent]
-        if not isinstance(value.type, RecordType):
-            raise self.error("Q301", f"expected a message, got {self.describe(value)}", node.args[0])
-        return [ir.Assign(slot, value), self.enqueue(message, lvalue, kind, node)]
+def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attribute) -> list[ir.Statement]:
+    """Lower a method call that mutates a collection or network in the state."""
+    name = function.attr
+    owner = as_value(ctx, ctx.lower(function.value), function.value)
+    if isinstance(function.value, ast.Name):
+        raise _local_mutation_error(ctx, function.value, name, node, owner.type)
+    if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
+        raise unknown_method_error(ctx, function, owner.type, node)
+    arguments = positional_args(ctx, node)
+    network = network_type(ctx, owner)
+    if network is not None:
+        return _lower_network_call(ctx, name, network, node, function.value)
+    if isinstance(owner.type, SeqType) and (
+        stmts := desugar.expand_insert_or_remove(function.value, name, arguments, node)
+    ):
+        return list(ctx.lower_block(stmts))
+    in_variant = isinstance(function.value, ast.Attribute) and has_variant_on_path(ctx, function.value.value)
+    kind: Any = owner.type if in_variant else lower_target(ctx, function.value).type
+    if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
+        updated = desugar.mutation_as_operator(function.value, name, arguments[0], node)
+        inner = non_optional(kind)
+        if updated is not None and isinstance(inner, SetType | SeqType):
+            stored = convert(ctx, lower_value(ctx, updated), kind, node, "capacity")
+            if isinstance(function.value, ast.Attribute) and in_variant:
+                return set_variant_field(ctx, function.value, stored, [])
+            return [ir.Store(lower_target(ctx, function.value), stored)]
+    lvalue = lower_target(ctx, function.value)
+    if name not in MUTATING_METHODS or not isinstance(lvalue.type, MUTATING_METHODS[name]):
+        raise unknown_method_error(ctx, function, lvalue.type, node)
+    kind = lvalue.type
+    arity = {"add": 1, "discard": 1, "append": 1, "extend": 1, "clear": 0}.get(name)
+    if len(arguments) != arity and not (name == "pop" and len(arguments) <= 1):
+        raise ctx.error("Q210", f"{name} takes {arity} argument{'s' * (arity != 1)}", node)
+    if name == "extend":
+        suffix = lower_value(ctx, arguments[0], kind)
+        if not isinstance(suffix.type, SeqType):
+            raise ctx.error("Q301", f"expected a sequence, got {describe_value(suffix)}", arguments[0])
+        return [ir.Store(lvalue, convert(ctx, concatenate(ctx, owner, suffix, node), kind, node))]
+    if name == "pop":
+        position = lower_value(ctx, arguments[0]) if arguments else ir.Const(WIDE_INT, -1)
+        return [ir.Update(lvalue, "pop", (convert(ctx, position, WIDE_INT, node),), ctx.new_site("index", node))]
+    if name == "discard":
+        return _lower_discard(ctx, lvalue, owner, lower_value(ctx, arguments[0], kind.element), node)
+    parts = tuple(lower_as(ctx, argument, kind.element) for argument in arguments)
+    return [ir.Update(lvalue, name, parts, ctx.new_site("capacity", node))]
 
-    def enqueue(self, message: ir.Expr, lvalue: ir.Target, kind: NetworkType, node: ast.Call) -> ir.Statement:
-        """Append a message of a single record type to the queue of its (src, dst) link."""
-        record, contents = message.type, kind.contents
-        assert isinstance(record, RecordType)
-        assert isinstance(contents, MapType)
-        ends = tuple(ir.Field(record.fields[end], message, end) for end in ("src", "dst"))
-        link = self.convert(ir.Make(kind.link_type(record), ends), contents.key_type, node)
-        queue = ir.Target(contents.value_type, lvalue.variable, ((link, self.new_site("key", node)),))
-        return ir.Update(queue, "append", (self.convert(message, kind.union, node),), self.new_site("capacity", node))
+
+def _local_mutation_error(
+    ctx: LoweringContext, local: ast.Name, method: str, node: ast.Call, kind: Type
+) -> CompileError:
+    """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
+    if local.id not in ctx.scope.names:
+        return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
+    operands = {
+        "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
+        "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
+    }
+    operator = "|" if isinstance(kind, SetType) else "+"
+    hint = f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}, or modify the state through self"
+    return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
+
+
+def _lower_discard(
+    ctx: LoweringContext, lvalue: ir.Target, container: ir.Expr, item: ir.Expr, node: ast.Call
+) -> list[ir.Statement]:
+    """Lower `discard(item)`. An item outside the element type is ignored instead of causing a runtime error."""
+    element = element_type(ctx, container.type, node)
+    prelude: list[ir.Assign] = []
+    if not is_subtype(item.type, element):
+        item = hoist(ctx, item, prelude)
+    update = ir.Update(lvalue, "discard", (convert(ctx, item, element, node),), ctx.new_site("capacity", node))
+    if is_subtype(item.type, element):
+        return [update]
+    return [*prelude, ir.Branch(contains(ctx, container, item, node), (update,), ())]
+
+
+def _lower_network_call(
+    ctx: LoweringContext, name: str, kind: NetworkType, node: ast.Call, network: ast.expr
+) -> list[ir.Statement]:
+    if name not in ("send", "discard"):
+        raise ctx.error("Q212", f"a network has no method {name}", node, "use send or discard")
+    lvalue = lower_target(ctx, network)
+    if len(node.args) != 1 or node.keywords:
+        raise ctx.error("Q210", f"{name} takes one message", node)
+    if kind.form == "fifo":
+        return _lower_fifo_send(ctx, name, lvalue, kind, node)
+    if name == "discard":
+        contents = as_value(ctx, ctx.lower(network), network)
+        return _lower_discard(ctx, lvalue, contents, lower_value(ctx, node.args[0], kind.union), node)
+    message = lower_as(ctx, node.args[0], kind.union)
+    return [ir.Update(lvalue, "add", (message,), ctx.new_site("capacity", node))]
+
+
+def _lower_fifo_send(
+    ctx: LoweringContext, name: str, lvalue: ir.Target, kind: Any, node: ast.Call
+) -> list[ir.Statement]:
+    if name != "send":
+        raise ctx.error("Q212", "a message leaves a FIFO network only by being received", node)
+    value = lower_value(ctx, node.args[0])
+    slot = ctx.new_slot(value.type)
+    message = ir.Local(value.type, slot)
+    if isinstance(value.type, UnionType):
+        # A type that the network does not carry fails the conversion to the last carried type.
+        carried = [option for option in value.type.options if option.name in record_names(kind.union)]
+        if not carried:
+            problem = f"this is {describe_value(value)}, which the network does not carry"
+            raise ctx.error("Q301", problem, node.args[0])
+        *others, last = carried
+        sent = _enqueue(ctx, ir.Convert(last, message, ctx.new_site("range", node)), lvalue, kind, node)
+        for option in reversed(others):
+            enqueue = _enqueue(ctx, ir.Convert(option, message, ctx.new_site("range", node)), lvalue, kind, node)
+            sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
+        return [ir.Assign(slot, value), sent]
+    if not isinstance(value.type, RecordType):
+        raise ctx.error("Q301", f"expected a message, got {describe_value(value)}", node.args[0])
+    return [ir.Assign(slot, value), _enqueue(ctx, message, lvalue, kind, node)]
+
+
+def _enqueue(
+    ctx: LoweringContext, message: ir.Expr, lvalue: ir.Target, kind: NetworkType, node: ast.Call
+) -> ir.Statement:
+    """Append a message of a single record type to the queue of its (src, dst) link."""
+    record = message.type
+    contents = kind.contents
+    assert isinstance(record, RecordType)
+    assert isinstance(contents, MapType)
+    ends = tuple(ir.Field(record.fields[end], message, end) for end in ("src", "dst"))
+    link = convert(ctx, ir.Make(kind.link_type(record), ends), contents.key_type, node)
+    queue = ir.Target(contents.value_type, lvalue.variable, ((link, ctx.new_site("key", node)),))
+    return ir.Update(queue, "append", (convert(ctx, message, kind.union, node),), ctx.new_site("capacity", node))

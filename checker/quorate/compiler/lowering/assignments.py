@@ -1,0 +1,144 @@
+"""Lowering of assignments to locals and state variables, including unpacking and augmented assignments."""
+
+from __future__ import annotations
+
+import ast
+import copy
+import inspect
+from types import FunctionType
+from typing import Any, cast
+
+from quorate.compiler import ir
+from quorate.compiler.lowering import desugar
+from quorate.compiler.lowering.calls import resolve_callee
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, non_optional
+from quorate.compiler.lowering.constant_lookups import unzip_dict
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.functions import assign_name, inline_call
+from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
+from quorate.compiler.lowering.state_writes import has_variant_on_path, lower_target, set_variant_field
+from quorate.compiler.lowering.values import lower_as, lower_value, to_constant
+from quorate.language.processes.declarations import Process
+from quorate.language.transform.generated_functions import is_generated
+from quorate.language.transform.text_templates import parse_expr
+from quorate.language.types import BagType, SeqType, SetType
+
+SUSPENDING_CODE_FLAGS = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
+RESULT_NAME = "the helper result"
+"""The name of the temporary for a helper's result. It is not an identifier, so it cannot clash with user names."""
+
+
+def split_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> list[ast.stmt]:
+    """Expand `x = s.pop(i)` or `a, b = pair` into simpler statements. Return [] for other assignments."""
+    if isinstance(target, ast.Tuple | ast.List):
+        return _expand_unpacking(ctx, target, value)
+    match value:
+        case ast.Call(ast.Attribute(sequence, "pop"), arguments, []) if len(arguments) <= 1:
+            owner = ctx.lower(sequence)
+            if isinstance(owner, ir.Expr) and isinstance(owner.type, SeqType):
+                return desugar.expand_pop(target, value, sequence, arguments)
+    return []
+
+
+def _expand_unpacking(ctx: LoweringContext, target: ast.Tuple | ast.List, value: ast.expr) -> list[ast.stmt]:
+    """Expand `a, b = pair`, where `pair` is a sequence or a value looked up in a constant dict."""
+    width = len(target.elts)
+    if any(isinstance(item, ast.Starred) for item in target.elts):
+        return []
+    if isinstance(value, ast.Subscript) and (tables := unzip_dict(ctx, value.value, width)):
+        is_tuple_key = isinstance(value.slice, ast.Tuple)
+        setup, keys = desugar.bind_temps(value.slice.elts if isinstance(value.slice, ast.Tuple) else [value.slice])
+        key = ast.copy_location(ast.Tuple(keys, ast.Load()), value.slice) if is_tuple_key else keys[0]
+        parts = [parse_expr("TABLE[KEY]", value, {"TABLE": table, "KEY": key}) for table in tables]
+        return [*setup, *map(desugar.make_assign, target.elts, parts)]
+    if not isinstance(lower_value(ctx, value).type, SeqType):
+        return []
+    setup, [pair] = desugar.bind_temps([value])
+    env = {"PAIR": pair, "LEN": ast.copy_location(ast.Constant(cast("Any", len)), value)}
+    # If the length is wrong, an out-of-range index causes the runtime error.
+    indices = (f"{i} if LEN(PAIR) == {width} else {MAX_SEQ_LENGTH}" for i in range(width))
+    return [*setup, *map(desugar.make_assign, target.elts, (parse_expr(f"PAIR[{i}]", value, env) for i in indices))]
+
+
+def lower_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> list[ir.Statement]:
+    if isinstance(target, ast.Tuple | ast.List | ast.Starred):
+        hint = "assign each part separately, or unpack a sequence: a, b = pair"
+        raise ctx.unsupported(target, "this form of unpacking", hint, "Q107")
+    helper = None if ctx.pure else _mutating_helper(ctx, value)
+    if helper is not None and isinstance(value, ast.Call):
+        # The helper writes to the state first, and then its result is assigned.
+        body, result = inline_call(ctx, helper, value)
+        if result is not None:
+            ctx.scope.names[RESULT_NAME] = result
+            return [*body, *lower_assign(ctx, target, ast.copy_location(ast.Name(RESULT_NAME, ast.Load()), value))]
+    if isinstance(target, ast.Name):
+        return _assign_local(ctx, target, value)
+    if isinstance(target, ast.Attribute) and has_variant_on_path(ctx, target.value):
+        return set_variant_field(ctx, target, lower_as(ctx, value, lower_value(ctx, target).type), [])
+    lvalue = lower_target(ctx, target)
+    stored = lower_as(ctx, value, lvalue.type)
+    _check_pc_write(ctx, target, lvalue, stored, value)
+    return [ir.Store(lvalue, stored)]
+
+
+def _check_pc_write(ctx: LoweringContext, target: ast.expr, lvalue: ir.Target, stored: ir.Expr, node: ast.expr) -> None:
+    """Reject a user's write to a process's program counter, unless it resets the process to its start."""
+    name = ctx.shared.variables[lvalue.variable]
+    declared = ctx.model._declared[name]
+    if isinstance(declared, Process) and not is_generated(target):
+        initial = to_constant(declared.init)
+        if stored != initial:
+            hint = f'other actions can only restart it: {ast.unparse(target)} = "{declared.init}"'
+            raise ctx.error("Q615", f"only the process {name} can advance its own program counter", node, hint)
+
+
+def _mutating_helper(ctx: LoweringContext, node: ast.expr) -> Method | None:
+    """Return the model method that `node` calls if that method may write to the state, or else None."""
+    if not isinstance(node, ast.Call) or not isinstance(node.func, ast.Attribute):
+        return None
+    if not isinstance(node.func.value, ast.Name) or not isinstance(ctx.lower(node.func.value), ModelRef):
+        return None
+    callee = resolve_callee(ctx, node)
+    if not isinstance(callee, Method) or not isinstance(callee.function, FunctionType):
+        return None
+    function = callee.function
+    if function.__code__.co_flags & SUSPENDING_CODE_FLAGS:
+        return None
+    return callee if any(map(_may_write_state, ctx.shared.sources.function(function).nodes)) else None
+
+
+def _assign_local(ctx: LoweringContext, target: ast.Name, value: ast.expr) -> list[ir.Statement]:
+    binding = ctx.scope.names.get(target.id)
+    if isinstance(binding, StaticValue | ModelRef | Method):
+        raise ctx.error("Q506", f"{target.id} cannot be assigned", target, "use another name")
+    live = isinstance(binding, int) and target.id in ctx.scope.assigned
+    lowered = lower_value(ctx, value, ctx.slot_types[binding] if live else None)  # type: ignore[index]
+    # A name that is unassigned on this path gets a new slot, so its type may differ.
+    return [assign_name(ctx, target.id, binding if live else ctx.new_named_slot(), lowered, value)]  # type: ignore[arg-type]
+
+
+def lower_augmented_assign(ctx: LoweringContext, node: ast.AugAssign) -> list[ir.Statement]:
+    """Lower `target op= value` as `target = target op value`."""
+    reading = copy.deepcopy(node.target)
+    reading.ctx = ast.Load()
+    for part in ast.walk(reading):
+        ast.copy_location(part, node.target)
+    combined = ast.copy_location(ast.BinOp(reading, node.op, node.value), node)
+    if isinstance(node.target, ast.Name):
+        kind = lower_value(ctx, reading).type
+        if isinstance(non_optional(kind), SetType | SeqType | BagType):
+            hint = f"write {node.target.id} = {ast.unparse(combined)}"
+            raise ctx.unsupported(node, "changing a local collection in place", hint, "Q503")
+    return lower_assign(ctx, node.target, combined)
+
+
+def _may_write_state(node: ast.AST) -> bool:
+    """Return True for a call statement, or an assignment to an attribute or subscript."""
+    match node:
+        case ast.Assign(targets):
+            return any(isinstance(target, ast.Attribute | ast.Subscript) for target in targets)
+        case ast.AugAssign(target) | ast.AnnAssign(target):
+            return isinstance(target, ast.Attribute | ast.Subscript)
+        case ast.Expr(ast.Call()):
+            return True
+    return False

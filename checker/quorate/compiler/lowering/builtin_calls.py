@@ -1,0 +1,168 @@
+"""Lowering of calls to Python's built-in functions."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from typing import Any
+
+from quorate.compiler import builtin_hints, ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering.aggregates import is_state_map, lower_fold, lower_min_max, sole_argument
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_bounds
+from quorate.compiler.lowering.collections import (
+    check_iteration_order,
+    domain_type,
+    element_type,
+    length_limit,
+    length_of,
+    lower_cardinality,
+    universal_set_type,
+)
+from quorate.compiler.lowering.comprehensions import lower_comprehension_as, lower_quantifier
+from quorate.compiler.lowering.conditions import lower_condition
+from quorate.compiler.lowering.constant_lookups import expand_table
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.functions import positional_args
+from quorate.compiler.lowering.loops import loop_over, max_iterations, nested_scope
+from quorate.compiler.lowering.operators import apply_op
+from quorate.compiler.lowering.python_containers import tag_native
+from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.unions import is_instance, isinstance_names
+from quorate.compiler.lowering.values import (
+    as_value,
+    check_hashable,
+    describe_value,
+    eval_once,
+    lower_value,
+    unwrap,
+    unwrap_optional_of,
+)
+from quorate.language.declaration_hints import field_names
+from quorate.language.declarations import Declaration
+from quorate.language.types import IntType, MapType, OptionType, SeqType, SetType, Type
+
+SUPPORTED_BUILTINS = (any, all, sum, min, max, len, set, frozenset, list, tuple, abs, int, bool, isinstance)
+
+
+def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected: Type | None) -> ir.Expr:
+    if function in (any, all):
+        return _lower_any_all(ctx, function.__name__, node)
+    if function is sum:
+        sole_argument(ctx, node)
+        return lower_fold(ctx, "sum", node)
+    if function in (min, max):
+        return lower_min_max(ctx, function.__name__, node)
+    if function not in SUPPORTED_BUILTINS:
+        raise _uncallable_error(ctx, function, node)
+    arguments = positional_args(ctx, node)
+    if function is len and len(arguments) == 1:
+        return _lower_len(ctx, arguments[0])
+    if function is isinstance and len(arguments) == 2:
+        names = isinstance_names(ctx, arguments[1])
+        if names is None:
+            message = f"isinstance needs a Record or Message, and {ast.unparse(arguments[1])} is neither"
+            raise ctx.error("Q211", message, node, builtin_hints.hint_for_function(function))
+        return eval_once(ctx, lower_value(ctx, arguments[0]), lambda value: is_instance(ctx, value, names, node))
+    if function in (set, frozenset) and len(arguments) <= 1:
+        return _lower_set(ctx, function, node, arguments, expected)
+    if function in (list, tuple) and len(arguments) <= 1:
+        return _lower_list(ctx, function, node, arguments, expected)
+    if function is abs and len(arguments) == 1:
+        return apply_op(ctx, "abs", (lower_value(ctx, arguments[0]),), node)
+    if function in (int, bool) and len(arguments) == 1:
+        if function is bool:
+            return lower_condition(ctx, arguments[0])
+        value = lower_value(ctx, arguments[0])
+        if value.type == BOOL:
+            return apply_op(ctx, "int", (value,), node)
+        value = unwrap_optional_of(ctx, value, IntType, node)
+        if not isinstance(value.type, IntType):
+            raise ctx.error("Q305", f"int needs an integer or a boolean, got {describe_value(value)}", arguments[0])
+        return value
+    raise ctx.error("Q210", f"{function.__name__} takes one argument here", node)
+
+
+def _uncallable_error(ctx: LoweringContext, function: Any, node: ast.Call) -> CompileError:
+    """Return the compile error for calling a Python function, type or class that models cannot use."""
+    name = ast.unparse(node.func)
+    if isinstance(function, type) and (fields := field_names(function)):
+        keywords = ", ".join(f"{field}=..." for field in fields)
+        hint = f"declare {name} = Record({keywords}) in the class body, and write self.{name}({keywords})"
+    elif isinstance(function, type) and issubclass(function, Declaration):
+        hint = "declare types in the class body; to construct a Record E, write self.E(...)"
+    elif isinstance(function, enum.EnumMeta):
+        hint = f"write a member, such as {name}.{next(iter(function.__members__), 'WAITING')}"
+    else:
+        hint = builtin_hints.hint_for_function(function) or "reimplement it as a method of the model"
+    return ctx.error("Q211", f"{name} cannot be called in a model", node, hint)
+
+
+def _lower_len(ctx: LoweringContext, node: ast.expr) -> ir.Expr:
+    node = expand_table(ctx, node)
+    lowered = ctx.lower(node)
+    if isinstance(lowered, StaticValue):
+        return lower_cardinality(ctx, domain_type(ctx, lowered, node), node)
+    return length_of(ctx, unwrap(ctx, as_value(ctx, lowered, node), node))
+
+
+def _lower_list(
+    ctx: LoweringContext, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None
+) -> ir.Expr:
+    """Lower `list(...)` or `tuple(...)`."""
+    if not arguments:
+        kind = expected if isinstance(expected, SeqType) else SeqType(NOTHING, 0)
+        return ir.Display(tag_native(builtin, kind, NOTHING), (), ctx.new_site("range", node))
+    if isinstance(arguments[0], ast.GeneratorExp):
+        return lower_comprehension_as(ctx, builtin, arguments[0], expected)
+    with nested_scope(ctx):
+        loop, element = loop_over(ctx, arguments[0])
+    check_iteration_order(ctx, loop.domain, arguments[0])
+    kind = tag_native(builtin, SeqType(element.type, length_limit(ctx, max_iterations(ctx, (loop,)))), element.type)
+    return ir.Fold(kind, "seq", (loop,), element, None, ctx.new_site("capacity", node))
+
+
+def _lower_set(
+    ctx: LoweringContext, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None
+) -> ir.Expr:
+    """Lower `set(...)` or `frozenset(...)`."""
+    if isinstance(expected, OptionType):
+        expected = expected.of
+    if not arguments:
+        kind = expected if isinstance(expected, SetType) else SetType(NOTHING)
+        return ir.Display(tag_native(builtin, kind, NOTHING), (), ctx.new_site("capacity", node))
+    if isinstance(arguments[0], ast.GeneratorExp):
+        return lower_comprehension_as(ctx, builtin, arguments[0], expected)
+    lowered = ctx.lower(arguments[0])
+    if isinstance(lowered, StaticValue):
+        return _universal_set(ctx, builtin, domain_type(ctx, lowered, node), node)
+    value = lower_value(ctx, arguments[0])
+    if isinstance(value.type, SetType):
+        # The elements are unchanged, but the type now records a native Python set.
+        return ir.Do(tag_native(builtin, value.type, value.type.element), (), value)
+    if isinstance(value.type, MapType):
+        return _universal_set(ctx, builtin, value.type.key_type, node)
+    element = element_type(ctx, value.type, node)
+    slot = ctx.new_slot(element)
+    check_hashable(ctx, ir.Local(element, slot), "be in a set", arguments[0])
+    loop = ir.Loop(slot, ir.Elements(element, value), (), ())
+    kind = infer_set_type(element, int_bounds(length_of(ctx, value).type)[1], expected)
+    set_type = tag_native(builtin, kind, element)
+    return ir.Fold(set_type, "set", (loop,), ir.Local(element, slot), None, ctx.new_site("capacity", node))
+
+
+def _universal_set(ctx: LoweringContext, builtin: type, element: Type, node: ast.AST) -> ir.Expr:
+    """Build the set of all values of the type `element`."""
+    return ir.Operate(tag_native(builtin, universal_set_type(ctx, element, node), element), "full", ())
+
+
+def _lower_any_all(ctx: LoweringContext, kind: str, node: ast.Call) -> ir.Expr:
+    source = sole_argument(ctx, node)
+    if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp):
+        return lower_quantifier(ctx, kind, source)
+    with nested_scope(ctx):
+        loop, element = loop_over(ctx, source)
+        if element.type != BOOL:
+            hint = "iterating over a map yields its keys: write .values()" if is_state_map(ctx, source) else None
+            raise ctx.error("Q306", f"{kind} needs booleans", source, hint)
+        return ir.Fold(BOOL, kind, (loop,), element, None, ctx.new_site("range", node))

@@ -1,0 +1,62 @@
+"""Lowering of equality tests, which comparisons, membership tests and table lookups share."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+
+from quorate.compiler import ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering import type_error_hints
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, join, storage_join
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.python_containers import has_list_tuple_mismatch
+from quorate.compiler.lowering.values import convert, describe_value, lower_value
+from quorate.compiler.redeclared_types import find_type_clash
+from quorate.language.types import OptionType, Type
+
+
+def equals(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -> ir.Expr:
+    if left.type == right.type == OptionType(NOTHING):
+        # So far, type inference has seen only None on both sides.
+        return ir.Const(BOOL, True)
+    common = join(left.type, right.type)
+    if common is None:
+        raise incomparable_error(ctx, left, right, node)
+    if has_list_tuple_mismatch(left.type, right.type):
+        message = f"{describe_value(left)} never equals {describe_value(right)} in Python"
+        raise ctx.error("Q313", message, node, "use two lists or two tuples, or wrap the list in tuple(...)")
+    pair = (convert(ctx, left, common, node), convert(ctx, right, common, node))
+    return ir.Operate(BOOL, "eq", pair)
+
+
+def not_equals(left: ir.Expr, right: ir.Expr) -> ir.Expr:
+    return ir.Operate(BOOL, "not", (ir.Operate(BOOL, "eq", (left, right)),))
+
+
+def incomparable_error(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -> CompileError:
+    if (clash := find_type_clash(left.type, right.type)) is not None:
+        return ctx.error("Q304", clash.message(ctx.model), node, clash.hint(ctx.model))
+    return ctx.error(
+        "Q304",
+        f"cannot compare {describe_value(left)} with {describe_value(right)}",
+        node,
+        type_error_hints.hint_for_comparison(left.type, right.type),
+    )
+
+
+def lower_mixed_tuple(ctx: LoweringContext, node: ast.expr) -> list[ir.Expr]:
+    """Lower each item of a tuple literal whose items have no common type. Return [] for any other expression."""
+    if not isinstance(node, ast.Tuple) or any(isinstance(part, ast.Starred) for part in node.elts):
+        return []
+    parts = [lower_value(ctx, part) for part in node.elts]
+    common: Type | None = NOTHING
+    for part in parts:
+        common = None if common is None else storage_join(common, part.type)
+    return parts if common is None else []
+
+
+def matches_row(ctx: LoweringContext, parts: Sequence[ir.Expr], row: Sequence[ast.expr], node: ast.AST) -> ir.Expr:
+    """Build the condition that a tuple's items equal, position by position, those of a constant table's row."""
+    pairs = zip(parts, row, strict=True)
+    return ir.Lazy(BOOL, "and", tuple(equals(ctx, a, lower_value(ctx, b, a.type), node) for a, b in pairs))

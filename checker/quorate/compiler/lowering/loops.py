@@ -1,0 +1,246 @@
+"""Lowering of loop headers, which `for` statements and comprehensions share: the iterable and the target names."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any
+
+from quorate.compiler import ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering.coercion import int_bounds, int_range
+from quorate.compiler.lowering.collections import VIEW_METHODS, domain_type, element_type, length_of, lower_display
+from quorate.compiler.lowering.conditions import lower_condition
+from quorate.compiler.lowering.constant_lookups import expand_table, is_set_of_rows, table_columns
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.unions import narrow_types, narrowing_scope
+from quorate.compiler.lowering.values import (
+    as_value,
+    describe_value,
+    is_fifo_network,
+    lower_value,
+    network_type,
+    unwrap,
+    unwrap_optional_of,
+)
+from quorate.language.types import IntType, MapType, SeqType, VersionType
+
+
+def lower_loops(ctx: LoweringContext, generators: list[ast.comprehension]) -> list[ir.Loop]:
+    loops = []
+    for generator in generators:
+        slot, domain, lets = bind_loop_target(ctx, generator.target, generator.iter)
+        conditions: tuple[ir.Expr, ...] = ()
+        for condition in generator.ifs:
+            conditions = (*conditions, lower_condition(ctx, condition))
+            narrow_types(ctx, condition, True)
+        loops.append(ir.Loop(slot, domain, lets, conditions))
+    return loops
+
+
+@contextmanager
+def nested_scope(ctx: LoweringContext) -> Iterator[None]:
+    """Discard the name bindings and type narrowings made inside the `with` block on exit."""
+    names = dict(ctx.scope.names)
+    assigned = set(ctx.scope.assigned)
+    try:
+        with narrowing_scope(ctx):
+            yield
+    finally:
+        ctx.scope.names = names
+        ctx.scope.assigned = assigned
+
+
+def max_iterations(ctx: LoweringContext, loops: tuple[ir.Loop, ...]) -> int:
+    count = 1
+    for loop in loops:
+        match loop.domain:
+            case ir.AllOf(kind):
+                count *= kind.cardinality
+            case ir.Range(_, start, stop):
+                count *= max(0, int_bounds(stop.type)[1] - int_bounds(start.type)[0])
+            case ir.Elements(_, container, _):
+                count *= int_bounds(length_of(ctx, container).type)[1]
+    return count
+
+
+def loop_over(ctx: LoweringContext, source: ast.expr) -> tuple[ir.Loop, ir.Expr]:
+    """Return a loop over the iterable `source`, and the expression for its current element."""
+    name = ast.copy_location(ast.Name("·", ast.Load()), source)
+    slot, domain, lets = bind_loop_target(ctx, name, source)
+    return ir.Loop(slot, domain, lets, ()), lower_value(ctx, name)
+
+
+def loop_over_value(ctx: LoweringContext, value: ir.Expr, node: ast.AST) -> tuple[ir.Loop, ir.Expr]:
+    element = element_type(ctx, value.type, node)
+    slot = ctx.new_slot(element)
+    return ir.Loop(slot, ir.Elements(element, value), (), ()), ir.Local(element, slot)
+
+
+def bind_loop_target(
+    ctx: LoweringContext, target: ast.expr, source: ast.expr, prelude: list[ir.Assign] | None = None
+) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
+    """Bind a `for` target to `source`, and return the loop's slot, domain and per-iteration assignments.
+
+    Pass `prelude` if the loop body may write to the state. It receives the snapshots to take before the loop.
+    """
+    if isinstance(target, ast.Tuple) and (columns := table_columns(ctx, len(target.elts), source)):
+        return _bind_rows(ctx, target, columns, source, prelude)
+    domain, view = _lower_iterable(ctx, source)
+    if prelude is not None and view != "keys":
+        mapping = view if isinstance(view, ir.Expr) else view[0]
+        snapshot = ctx.new_slot(mapping.type)
+        prelude.append(ir.Assign(snapshot, mapping))
+        frozen = ir.Local(mapping.type, snapshot)
+        view = frozen if isinstance(view, ir.Expr) else [frozen]
+    slot = ctx.new_slot(domain.type)
+    value: ir.Expr = ir.Local(domain.type, slot)
+    if view == "keys" and isinstance(target, ast.Tuple) and is_set_of_rows(ctx, len(target.elts), source):
+        assert isinstance(domain.type, SeqType)
+        kind = domain.type.element
+        indices = _column_indices(target)
+        values = [ir.Index(kind, value, index, ctx.new_site("index", source)) for index in indices]
+        return _bind_names(ctx, target, values, slot, domain)
+    if view == "keys":
+        return _bind_names(ctx, target, [value], slot, domain)
+    if isinstance(view, ir.Expr):
+        assert isinstance(view.type, MapType)
+        item = ir.Index(view.type.value_type, view, value, ctx.new_site("key", source))
+        return _bind_names(ctx, target, [item], slot, domain)
+    mapping = view[0]
+    assert isinstance(mapping.type, MapType)
+    item = ir.Index(mapping.type.value_type, mapping, value, ctx.new_site("key", source))
+    return _bind_names(ctx, target, [value, item], slot, domain)
+
+
+def _bind_rows(
+    ctx: LoweringContext,
+    target: ast.Tuple,
+    columns: list[list[ast.expr]],
+    source: ast.expr,
+    prelude: list[ir.Assign] | None,
+) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
+    """Iterate over a table by row index, so that its columns may have different types."""
+    row_count = len(columns[0])
+    indices = IntType(0, row_count - 1)
+    slot = ctx.new_slot(indices)
+    cells: list[ir.Expr] = []
+    for column in columns:
+        values = lower_display(ctx, ast.Tuple(column, ast.Load()), column, None)
+        if prelude is not None:
+            # The loop body may change the values in the rows.
+            snapshot = ctx.new_slot(values.type)
+            prelude.append(ir.Assign(snapshot, values))
+            values = ir.Local(values.type, snapshot)
+        row = ir.Local(indices, slot)
+        cells.append(ir.Index(element_type(ctx, values.type, source), values, row, ctx.new_site("index", source)))
+    ends = ZERO, ir.Const(IntType(row_count, row_count), row_count)
+    return _bind_names(ctx, target, cells, slot, ir.Range(indices, *ends))
+
+
+def _bind_names(
+    ctx: LoweringContext, target: ast.expr, values: Sequence[ir.Expr], slot: int, domain: ir.Domain
+) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
+    targets = target.elts if isinstance(target, ast.Tuple) else [target]
+    if len(targets) != len(values) or not all(isinstance(name, ast.Name) for name in targets):
+        raise ctx.unsupported(target, "this loop target", "use one name, or two with map.items()", "Q107")
+    lets = []
+    for name, value in zip(targets, values, strict=True):
+        assert isinstance(name, ast.Name)
+        if isinstance(value, ir.Local):
+            ctx.scope.names[name.id] = value.slot
+        else:
+            value_slot = ctx.new_slot(value.type)
+            lets.append(ir.Assign(value_slot, value))
+            ctx.scope.names[name.id] = value_slot
+        ctx.scope.assigned.add(name.id)
+    return slot, domain, tuple(lets)
+
+
+def _lower_iterable(ctx: LoweringContext, source: ast.expr) -> tuple[ir.Domain, Any]:
+    """Return the domain that a loop ranges over, and a marker for what each iteration binds.
+
+    The marker is "keys" for the element itself, a map for `map[element]`, or `[map]` for both as a pair.
+    """
+    source = expand_table(ctx, source)
+    if isinstance(source, ast.Call):
+        if isinstance(source.func, ast.Name) and ctx.lower(source.func) == StaticValue(range):
+            return _range_domain(ctx, source), "keys"
+        if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *VIEW_METHODS):
+            return _method_call_domain(ctx, source, source.func)
+        if (endless := _infinite_iterator_name(ctx, source.func)) is not None:
+            hint = "iterate over range(...) instead"
+            raise ctx.error("Q402", f"{endless} may be infinite", source, hint)
+    if isinstance(source, ast.Tuple | ast.List) and source.elts:
+        value: ir.Expr = lower_display(ctx, source, source.elts, None)
+        return ir.Elements(element_type(ctx, value.type, source), value), "keys"
+    lowered = ctx.lower(source)
+    if isinstance(lowered, StaticValue):
+        return ir.AllOf(domain_type(ctx, lowered, source)), "keys"
+    value = unwrap(ctx, lower_value(ctx, source), source)
+    if isinstance(value.type, MapType):
+        return ir.AllOf(value.type.key_type), "keys"
+    if isinstance(value.type, IntType):
+        raise ctx.error("Q401", "a number cannot be iterated over", source, "write range(...)")
+    return ir.Elements(element_type(ctx, value.type, source), value), "keys"
+
+
+def _infinite_iterator_name(ctx: LoweringContext, function: ast.expr) -> str | None:
+    """Return the name of `function` if it may create an infinite iterator, like `itertools.count`."""
+    if isinstance(function, ast.Name) and function.id in ctx.scope.names:
+        return None
+    try:
+        callee = ctx.lower(function)
+    except CompileError:
+        return None
+    endless = {itertools.count: "count", itertools.cycle: "cycle", itertools.repeat: "repeat", iter: "iter"}
+    if isinstance(callee, StaticValue):
+        return next((name for factory, name in endless.items() if callee.value is factory), None)
+    return None
+
+
+def _range_domain(ctx: LoweringContext, source: ast.Call) -> ir.Range:
+    arguments = source.args
+    if source.keywords or not arguments:
+        raise ctx.error("Q210", "range takes one or two positional arguments", source)
+    if len(arguments) > 2:
+        raise ctx.unsupported(source, "a range with a step", "multiply inside the loop")
+    values = [_range_bound(ctx, argument) for argument in arguments]
+    start: ir.Expr = values[0] if len(values) == 2 else ZERO
+    stop = values[-1]
+    lo = int_bounds(start.type)[0]
+    hi = int_bounds(stop.type)[1]
+    return ir.Range(int_range(lo, max(lo, hi - 1)), start, stop)
+
+
+def _range_bound(ctx: LoweringContext, node: ast.expr) -> ir.Expr:
+    value = unwrap_optional_of(ctx, lower_value(ctx, node), IntType, node)
+    if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
+        hint = "iterate over a variable that holds versions" if isinstance(value.type, VersionType) else None
+        raise ctx.error("Q305", f"range needs integers, got {describe_value(value)}", node, hint)
+    return value
+
+
+def _method_call_domain(ctx: LoweringContext, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
+    owner = as_value(ctx, ctx.lower(function.value), function.value)
+    if function.attr in ("values", "items"):
+        owner = unwrap(ctx, owner, function.value, MapType)
+    if function.attr == "of":
+        kind = network_type(ctx, owner)
+        message = ctx.lower(source.args[0]) if len(source.args) == 1 else None
+        if kind is None or not isinstance(message, StaticValue) or message.value not in kind.messages:
+            raise ctx.error("Q405", ".of(...) takes a message type of a network", source)
+        option = kind.messages.index(message.value)
+        return ir.Elements(kind.messages[option], owner, option), "keys"
+    if not isinstance(owner.type, MapType) or is_fifo_network(ctx, owner) or source.args:
+        raise ctx.error("Q212", f"{describe_value(owner)} has no method {function.attr}", source)
+    keys = ir.AllOf(owner.type.key_type)
+    return keys, {"keys": "keys", "values": owner, "items": [owner]}[function.attr]
+
+
+def _column_indices(row: ast.Tuple) -> list[ir.Expr]:
+    return [ir.Const(IntType(i, i), i) for i in range(len(row.elts))]

@@ -1,0 +1,182 @@
+"""Lowering of membership tests (`in`) and of `count`."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from collections.abc import Sequence
+
+from quorate.compiler import ir
+from quorate.compiler.lowering import desugar
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, is_int_enum, join, record_names
+from quorate.compiler.lowering.collections import domain_type, element_type, is_subtype, length_of
+from quorate.compiler.lowering.comprehensions import lower_quantifier
+from quorate.compiler.lowering.constant_lookups import expand_table
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import ZERO, with_prelude
+from quorate.compiler.lowering.equality import equals, lower_mixed_tuple, matches_row, not_equals
+from quorate.compiler.lowering.operators import apply_op, int_enum_value
+from quorate.compiler.lowering.python_containers import is_hashable
+from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.unions import is_instance
+from quorate.compiler.lowering.values import (
+    as_value,
+    check_hashable,
+    convert,
+    describe_value,
+    eval_once,
+    hoist,
+    is_fifo_network,
+    lower_parameter,
+    lower_value,
+    unwrap,
+)
+from quorate.language.types import (
+    EnumType,
+    IntType,
+    MapType,
+    NothingType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
+
+
+def lower_membership(ctx: LoweringContext, item: ast.expr, container: ast.expr, node: ast.AST) -> ir.Expr:
+    container = expand_table(ctx, container)
+    if isinstance(container, ast.Tuple | ast.List | ast.Set):
+        return _lower_in_literal(ctx, item, container, node)
+    if isinstance(container, ast.Call) and desugar.is_values_call(container):
+        return lower_quantifier(ctx, "any", desugar.equality_generator(item, container))
+    domain = ctx.lower(container)
+    if isinstance(domain, StaticValue):
+        kind = domain_type(ctx, domain, container)
+        value = lower_value(ctx, item, kind)
+        if isinstance(domain.value, enum.EnumMeta) and isinstance(value.type, OptionType):
+            raise ctx.error("Q304", "`in` on an Enum class does not accept None", item, "compare with None")
+        is_number = is_int_enum(value.type) or not isinstance(value.type, EnumType)
+        if isinstance(domain.value, enum.EnumMeta) and value.type != kind and is_number:
+            message = f"whether {describe_value(value)} is in an Enum class depends on the version of Python"
+            raise ctx.error("Q304", message, item, "compare with the members")
+        return eval_once(ctx, value, lambda cached: _is_in_type(ctx, cached, kind, node))
+    collection = unwrap(ctx, as_value(ctx, domain, container), container)
+    if isinstance(collection.type, MapType) and not is_fifo_network(ctx, collection):
+        cell = f"{ast.unparse(container)}[{ast.unparse(item)}]"
+        example = f"{cell} is not None" if isinstance(collection.type.value_type, OptionType) else f"{cell} == ..."
+        raise ctx.error("Q304", "`in` is always true for a Map", node, f"test the value instead: {example}")
+    return contains(ctx, collection, lower_value(ctx, item, element_type(ctx, collection.type, container)), node)
+
+
+def _lower_in_literal(
+    ctx: LoweringContext, item: ast.expr, display: ast.Tuple | ast.List | ast.Set, node: ast.AST
+) -> ir.Expr:
+    """Lower `x in (a, b)`. As in Python, every element is evaluated, even after a match."""
+    if (parts := lower_mixed_tuple(ctx, item)) and (rows := _tuple_rows(display.elts, len(parts))):
+        prelude: list[ir.Assign] = []
+        values = [hoist(ctx, part, prelude) for part in parts]
+        result = ir.Lazy(BOOL, "or", tuple(matches_row(ctx, values, row, node) for row in rows))
+        return with_prelude(prelude, result)
+    value = lower_value(ctx, item)
+    values = [value, *(lower_value(ctx, element, value.type) for element in display.elts)]
+    if isinstance(display, ast.Set):
+        _check_set_lookup(ctx, value, item)
+        for candidate, location in zip(values[1:], display.elts, strict=True):
+            check_hashable(ctx, candidate, "be in a set", location)
+    prelude = []
+    operands = [hoist(ctx, operand, prelude) for operand in values]
+    result = ir.Lazy(BOOL, "or", tuple(equals(ctx, operands[0], operand, node) for operand in operands[1:]))
+    return with_prelude(prelude, result)
+
+
+def _check_set_lookup(ctx: LoweringContext, value: ir.Expr, node: ast.AST) -> None:
+    """Reject an unhashable `x` in `x in some_set`. As in Python, `x` may be a set, since it can equal a
+    frozenset."""
+    if not isinstance(value.type, SetType) or not is_hashable(value.type.element):
+        check_hashable(ctx, value, "be in a set", node)
+
+
+def _is_in_type(ctx: LoweringContext, value: ir.Expr, kind: Type, node: ast.AST) -> ir.Expr:
+    """Build the condition that `value` is one of the values of the type `kind`."""
+    actual = value.type
+    if actual == kind and not kind.has_unenforced_capacity:
+        return ir.Const(BOOL, True)
+    if isinstance(actual, OptionType):
+        present = not_equals(value, ir.Convert(actual, ir.Const(OptionType(NOTHING), None), 0))
+        if isinstance(actual.of, NothingType):
+            return ir.Const(BOOL, isinstance(kind, OptionType))
+        inner = _is_in_type(ctx, ir.Convert(actual.of, value, ctx.new_site("none", node)), kind, node)
+        if isinstance(kind, OptionType):
+            return ir.Lazy(BOOL, "or", (ir.Operate(BOOL, "not", (present,)), inner))
+        return ir.Lazy(BOOL, "and", (present, inner))
+    if isinstance(kind, OptionType):
+        return _is_in_type(ctx, value, kind.of, node)
+    if is_int_enum(actual) and isinstance(kind, IntType):
+        return _is_in_type(ctx, int_enum_value(ctx, value, node), kind, node)
+    if isinstance(actual, IntType) and isinstance(kind, IntType):
+        low, high = (as_value(ctx, lower_parameter(ctx, end), node) for end in kind.bounds)
+        above = apply_op(ctx, "ge", (value, low), node)
+        below = apply_op(ctx, "le", (value, high), node)
+        return ir.Lazy(BOOL, "and", (above, below))
+    if actual.is_scalar or kind.is_scalar:
+        return ir.Const(BOOL, False)
+    if isinstance(actual, RecordType | UnionType) and isinstance(kind, RecordType | UnionType):
+        return is_instance(ctx, value, record_names(kind), node)
+    if is_subtype(actual, kind) and not actual.is_parametric and not kind.is_parametric:
+        return ir.Const(BOOL, True)
+    if isinstance(kind, SetType | SeqType) and _differs_only_in_capacity(actual, kind):
+        limit = ir.Const(IntType(kind.max_elements, kind.max_elements), kind.max_elements)
+        return apply_op(ctx, "le", (length_of(ctx, value), limit), node)
+    raise ctx.error("Q304", f"cannot test whether a value of {actual.describe()} is in {kind.describe()}", node)
+
+
+def contains(ctx: LoweringContext, container: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Build `item in container`. None or an out-of-range number yields False instead of a runtime error."""
+    element = element_type(ctx, container.type, node)
+    if join(item.type, element) is None:
+        raise ctx.error("Q304", f"{describe_value(item)} is never in {describe_value(container)}", node)
+    if isinstance(container.type, SetType) and container.type.made_as:
+        _check_set_lookup(ctx, item, node)
+    if is_subtype(item.type, element):
+        return ir.Operate(BOOL, "contains", (container, convert(ctx, item, element, node)))
+    return ir.Operate(BOOL, "gt", (_count_equal(ctx, container, item, node), ZERO))
+
+
+def _count_equal(ctx: LoweringContext, container: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Count the elements equal to `item`, whose type is not a subtype of the element type."""
+    element = element_type(ctx, container.type, node)
+    common = join(item.type, element)
+    assert common is not None
+    slot = ctx.new_slot(common)
+    loop_slot = ctx.new_slot(element)
+    matches = equals(ctx, ir.Local(common, slot), ir.Local(element, loop_slot), node)
+    loop = ir.Loop(loop_slot, ir.Elements(element, container), (), ())
+    indicator = ir.Operate(IntType(0, 1), "int", (matches,))
+    count_type = length_of(ctx, container).type
+    count = ir.Fold(count_type, "sum", (loop,), indicator, None, ctx.new_site("overflow", node))
+    return ir.Do(count_type, (ir.Assign(slot, convert(ctx, item, common, node)),), count)
+
+
+def lower_count(ctx: LoweringContext, container: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
+    element = element_type(ctx, container.type, node)
+    if join(item.type, element) is None:
+        raise ctx.error("Q304", f"{describe_value(item)} is never in {describe_value(container)}", node)
+    if not is_subtype(item.type, element):
+        return _count_equal(ctx, container, item, node)
+    needle = convert(ctx, item, element, node)
+    if isinstance(container.type, SetType):
+        return ir.Operate(IntType(0, 1), "int", (ir.Operate(BOOL, "contains", (container, needle)),))
+    return ir.Operate(length_of(ctx, container).type, "count", (container, needle))
+
+
+def _tuple_rows(elements: Sequence[ast.expr], width: int) -> list[list[ast.expr]]:
+    """Return the items of each element if all elements are tuples of length `width`, or else []."""
+    rows = [element.elts for element in elements if isinstance(element, ast.Tuple) and len(element.elts) == width]
+    return rows if len(rows) == len(elements) else []
+
+
+def _differs_only_in_capacity(actual: Type, declared: SetType | SeqType) -> bool:
+    """Return True if a collection of type `actual` belongs to `declared` exactly when it has few enough elements."""
+    return type(actual) is type(declared) and actual.parts == declared.parts and not declared.is_parametric

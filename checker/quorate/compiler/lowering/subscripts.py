@@ -1,0 +1,106 @@
+"""Lowering of subscripts: map lookups, sequence indexing and slices."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from typing import Any
+
+from quorate.compiler import ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, NOTHING, int_bounds
+from quorate.compiler.lowering.collections import length_limit
+from quorate.compiler.lowering.constant_lookups import lower_lookup
+from quorate.compiler.lowering.constant_tables import is_dict_table
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import is_none
+from quorate.compiler.lowering.python_containers import inherit_tags
+from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.values import (
+    as_value,
+    check_hashable,
+    convert,
+    describe_value,
+    format_object,
+    lower_value,
+    reject_network,
+    unwrap,
+)
+from quorate.language.types import WIDE_INT, IntType, MapType, OptionType, SeqType, Type
+
+
+def lower_subscript(ctx: LoweringContext, node: ast.Subscript) -> ir.Expr:
+    lowered = ctx.lower(node.value)
+    if isinstance(lowered, StaticValue) and is_dict_table(lowered.value):
+        return lower_lookup(ctx, lowered.value, node.slice, node)
+    if isinstance(lowered, StaticValue) and isinstance(lowered.value, Type | type):
+        raise _subscripted_type_error(ctx, lowered.value, node)
+    owner = unwrap(ctx, reject_network(ctx, as_value(ctx, lowered, node.value), node.value), node.value, MapType)
+    if isinstance(node.slice, ast.Slice):
+        return _lower_slice(ctx, owner, node.slice, node)
+    return _lower_indexing(ctx, owner, node.slice, node)
+
+
+def _subscripted_type_error(ctx: LoweringContext, kind: Any, node: ast.AST) -> CompileError:
+    hint = "take one as an argument of the action"
+    if isinstance(kind, enum.EnumMeta):
+        hint = f"write a member, such as {format_object(kind)}.{next(iter(kind.__members__))}"
+    return ctx.error("Q308", f"{format_object(kind)} is a type and cannot be indexed", node, hint)
+
+
+def _lower_indexing(ctx: LoweringContext, owner: ir.Expr, index: ast.expr, node: ast.AST) -> ir.Expr:
+    match owner.type:
+        case MapType():
+            key = convert(ctx, lower_value(ctx, index, owner.type.key_type), owner.type.key_type, index, "key")
+            if owner.type.made_as:
+                check_hashable(ctx, key, "be a key of a dict", index)
+            return ir.Index(owner.type.value_type, owner, key, ctx.new_site("key", node))
+        case SeqType():
+            position = convert(ctx, lower_value(ctx, index), WIDE_INT, index, "none")
+            return ir.Index(owner.type.element, owner, position, ctx.new_site("index", node))
+    raise ctx.error("Q308", f"{describe_value(owner)} cannot be indexed", node)
+
+
+def _lower_slice(ctx: LoweringContext, sequence: ir.Expr, bounds: ast.Slice, node: ast.AST) -> ir.Expr:
+    if not isinstance(sequence.type, SeqType):
+        raise ctx.error("Q308", f"{describe_value(sequence)} cannot be sliced", node)
+    if bounds.step is not None:
+        raise ctx.unsupported(bounds.step, "a step in a slice", "build the sequence with a comprehension")
+    start = _slice_bound(ctx, bounds.lower, 0)
+    stop = _slice_bound(ctx, bounds.upper, sequence.type.max_len)
+    longest = max(MAX_SEQ_LENGTH, sequence.type.max_len)
+    max_len = length_limit(ctx, min(sequence.type.max_len, _max_slice_length(start, stop, longest)))
+    slice_type = inherit_tags(SeqType(sequence.type.element, max_len), sequence.type)
+    return ir.Slice(slice_type, sequence, start, stop)
+
+
+def _slice_bound(ctx: LoweringContext, node: ast.expr | None, default: int) -> ir.Expr | None:
+    """Lower the start or stop of a slice. As in Python, a None value acts like an omitted bound."""
+    value = None if node is None else lower_value(ctx, node)
+    if node is None or value is None or value.type == OptionType(NOTHING):
+        return None
+    number = convert(ctx, value, WIDE_INT, node, "none")
+    if not isinstance(value.type, OptionType):
+        return number
+    return ir.Choose(WIDE_INT, is_none(value), ir.Const(WIDE_INT, default), number)
+
+
+def _max_slice_length(start: ir.Expr | None, stop: ir.Expr | None, longest: int) -> int:
+    """Return an upper bound on the length of a slice of at most `longest` elements, using its constant bounds."""
+    first = _constant_bound(start, 0)
+    last = _constant_bound(stop, longest)
+    if first is None or last is None:
+        return longest if last is None or last < 0 else last
+    if stop is None and first < 0:
+        return -first
+    return max(0, last - first) if (first < 0) == (last < 0) else max(longest if last < 0 else last, 0)
+
+
+def _constant_bound(bound: ir.Expr | None, default: int) -> int | None:
+    """Return the compile-time value of a slice bound, `default` if it is omitted, or None if it varies."""
+    if isinstance(bound, ir.Convert):
+        bound = bound.value
+    if bound is None:
+        return default
+    lo, hi = int_bounds(bound.type) if isinstance(bound.type, IntType) else (0, 1)
+    return lo if lo == hi else None

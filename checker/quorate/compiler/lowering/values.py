@@ -1,0 +1,230 @@
+"""Run-time values: constants, checked conversions between types, and temporaries."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from collections.abc import Callable
+from typing import Any
+
+from quorate.compiler import builtin_hints, ir
+from quorate.compiler.lowering import type_error_hints
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, int_range, is_assignable, storage_join
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import build_conversion, with_prelude
+from quorate.compiler.lowering.python_containers import inherit_tags, is_hashable, tag_native
+from quorate.compiler.lowering.scope import Lowered, Method, ModelRef, StaticValue
+from quorate.compiler.redeclared_types import find_type_clash
+from quorate.data.errors import ParameterError, did_you_mean, join_names
+from quorate.language.params import Expression, evaluate_constant
+from quorate.language.types import (
+    WIDE_INT,
+    BagType,
+    EnumType,
+    IntType,
+    MapType,
+    NetworkType,
+    NodeType,
+    NodeValue,
+    NothingType,
+    OptionType,
+    SeqType,
+    SetType,
+    Type,
+)
+
+
+def lower_value(ctx: LoweringContext, node: ast.expr, expected: Type | None = None) -> ir.Expr:
+    """Lower an expression that must have a runtime value. Literals take the `expected` type if possible."""
+    return reject_network(ctx, as_value(ctx, ctx.lower(node, expected), node, expected), node)
+
+
+def reject_network(ctx: LoweringContext, value: ir.Expr, node: ast.expr) -> ir.Expr:
+    if network_type(ctx, value) is not None:
+        raise ctx.error("Q310", "a network is not a value", node, "query it with `in`, len(), .of() or .count()")
+    return value
+
+
+def as_value(ctx: LoweringContext, lowered: Lowered, node: ast.AST | None, expected: Type | None = None) -> ir.Expr:
+    match lowered:
+        case StaticValue(value):
+            constant = to_constant(value)
+            if constant is None:
+                if isinstance(value, str) and (member := _str_enum_member(ctx, value, node, expected)) is not None:
+                    return member
+                if isinstance(value, str):
+                    message = f"{format_object(value)} cannot be part of the state"
+                    raise ctx.error("Q106", message, node, builtin_hints.hint_for_string(value, expected))
+                hint = "use an integer, a boolean, an Enum member, or a constant collection of these"
+                raise ctx.error("Q310", f"{format_object(value)} cannot be used as a value", node, hint)
+            return constant
+        case ModelRef():
+            raise ctx.error("Q310", "the model itself is not a value", node)
+        case Method(function):
+            name = getattr(function, "__name__", "this")
+            raise ctx.error("Q310", f"{name} is a function: it must be called", node, f"write {name}(...)")
+    return lowered
+
+
+def _str_enum_member(ctx: LoweringContext, text: str, node: ast.AST | None, expected: Type | None) -> ir.Expr | None:
+    """Return the member equal to `text` if a string enum, such as a process's program counter, is expected."""
+    kind = expected.of if isinstance(expected, OptionType) else expected
+    if not isinstance(kind, EnumType) or not issubclass(kind.enum, str):
+        return None
+    member = kind.member_for_string(text)
+    if member is None:
+        names = [str(option) for option in kind.members]
+        hint = did_you_mean(text, names) or f"its values are {join_names(names)}"
+        raise ctx.error("Q304", f"{kind.describe()} has no value {text!r}", node, hint)
+    return to_constant(member)
+
+
+def to_constant(value: Any) -> ir.Expr | None:
+    """Convert a Python value to an IR constant, or return None if the language has no such value."""
+    if value is None:
+        return ir.Const(OptionType(NOTHING), None)
+    if isinstance(value, bool):
+        return ir.Const(BOOL, value)
+    if isinstance(value, enum.Enum):
+        kind = EnumType(type(value))
+        return ir.Const(kind, kind.rank(value))
+    if isinstance(value, NodeValue):
+        return ir.Const(value._type, value.index)
+    if isinstance(value, int):
+        return ir.Const(int_range(value, value), value) if abs(value) <= WIDE_INT.hi else None
+    if isinstance(value, set | frozenset) and not value:
+        return ir.Display(tag_native(type(value), SetType(NOTHING), NOTHING), (), 0)
+    if isinstance(value, list | tuple) and not value:
+        return ir.Display(tag_native(type(value), SeqType(NOTHING, 0), NOTHING), (), 0)
+    return None
+
+
+def lower_parameter(ctx: LoweringContext, declared: int | Expression) -> Lowered:
+    """Evaluate an expression over model parameters to an IR constant, which also records the expression."""
+    value = evaluate_constant(declared, ctx.model.parameters_in_use)
+    constant = to_constant(value)
+    resolver = ctx.model._resolver
+    try:
+        if not isinstance(constant, ir.Const) or not isinstance(declared, Expression):
+            # The resolver of a parameterized proof refuses a value that depends on a free parameter.
+            return constant or StaticValue(evaluate_constant(declared, resolver.values))
+        is_number = isinstance(constant.type, IntType)
+        kind = int_range(*resolver.constant_bounds(declared)) if is_number else constant.type
+    except ParameterError as error:
+        raise ctx.error("Q801", f"cannot encode {declared}: {error}", None) from None
+    return ir.Const(kind, constant.value, declared)
+
+
+def lower_as(ctx: LoweringContext, node: ast.expr, target: Type) -> ir.Expr:
+    """Lower an expression and convert it to the type `target`."""
+    return convert(ctx, lower_value(ctx, node, target), target, node)
+
+
+def convert(ctx: LoweringContext, value: ir.Expr, target: Type, node: ast.AST, kind: str = "range") -> ir.Expr:
+    """Convert `value` to `target`. If that can fail at run time, the failure is reported as a `kind` error."""
+    if value.type == target:
+        return value
+    if (clash := find_type_clash(value.type, target)) is not None:
+        raise ctx.error("Q301", clash.message(ctx.model), node, clash.hint(ctx.model))
+    is_bad_none = value.type == OptionType(NOTHING) and not isinstance(target, OptionType | NothingType)
+    if is_bad_none or not is_assignable(value.type, target):
+        if is_bad_none:
+            hint = "to allow None, wrap the declared type in Option(...)"
+            raise ctx.error("Q302", f"expected {describe_type(target)}, got None", node, hint)
+        actual = describe_value(value)
+        wanted = describe_type(target)
+        if kind == "key":
+            int_as_node = isinstance(target, NodeType) and isinstance(value.type, IntType)
+            fix = "nodes are not integers: take one as an argument, or iterate over all" if int_as_node else None
+            if isinstance(value.type, SeqType):
+                fix = "declare a nested map, Map(K, Map(K, V)), and write m[p][q]"
+            raise ctx.error("Q303", f"expected {wanted} as the map key, got {actual}", node, fix)
+        is_element = isinstance(target, MapType) and is_assignable(value.type, target.value_type)
+        element_hint = "to write one element of the map, write ...[key] = ..."
+        fix = element_hint if is_element else type_error_hints.hint_for_conversion(value.type, target)
+        raise ctx.error("Q301", f"expected {wanted}, got {actual}", node, fix)
+    return build_conversion(value, inherit_tags(target, value.type), ctx.new_site(kind, node), ctx.new_slot)
+
+
+def common_type(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -> Type:
+    common = storage_join(left.type, right.type)
+    if common is None:
+        raise ctx.error("Q309", f"{describe_value(left)} and {describe_value(right)} have no common type", node)
+    return common
+
+
+def unwrap_optional_of(ctx: LoweringContext, value: ir.Expr, kinds: Any, node: ast.AST) -> ir.Expr:
+    """Unwrap an optional value whose inner type is an instance of `kinds`. None is a runtime error."""
+    if isinstance(value.type, OptionType) and isinstance(value.type.of, kinds):
+        return ir.Convert(value.type.of, value, ctx.new_site("none", node))
+    return value
+
+
+def unwrap(ctx: LoweringContext, value: ir.Expr, node: ast.AST, extra: type[Type] = SetType) -> ir.Expr:
+    """Unwrap an optional set, sequence, bag or `extra` type. None is a runtime error.
+
+    A map's keys follow from its type, so only callers that read its values pass `MapType` as `extra`.
+    """
+    return unwrap_optional_of(ctx, value, SetType | SeqType | BagType | extra, node)
+
+
+def check_hashable(ctx: LoweringContext, value: ir.Expr, use: str, node: ast.AST) -> None:
+    """Reject a value that Python cannot use as a set element or dict key."""
+    if not is_hashable(value.type):
+        hint = "write a tuple, (a, b)" if isinstance(value.type, SeqType) else "write frozenset(...)"
+        raise ctx.error("Q314", f"this is {describe_value(value)}, which cannot {use} in Python", node, hint)
+
+
+def hoist(ctx: LoweringContext, value: ir.Expr, prelude: list[ir.Assign]) -> ir.Expr:
+    """Assign `value` to a temporary in `prelude` and return that local. Return a trivial expression unchanged."""
+    if _is_trivial(value):
+        return value
+    slot = ctx.new_slot(value.type)
+    prelude.append(ir.Assign(slot, value))
+    return ir.Local(value.type, slot)
+
+
+def eval_once(ctx: LoweringContext, value: ir.Expr, use: Callable[[ir.Expr], ir.Expr]) -> ir.Expr:
+    """Return `use(value)`, with `value` evaluated exactly once however often `use` refers to it."""
+    prelude: list[ir.Assign] = []
+    result = use(hoist(ctx, value, prelude))
+    return with_prelude(prelude, result)
+
+
+def _is_trivial(value: ir.Expr) -> bool:
+    """Return True if evaluating `value` is cheap and cannot fail, so it may be repeated or skipped."""
+    match value:
+        case ir.Const() | ir.Local() | ir.Variable():
+            return True
+        case ir.Field(_, record, _):
+            return _is_trivial(record)
+        case ir.Index(_, container, index, _):
+            return isinstance(container.type, MapType) and _is_trivial(container) and _is_trivial(index)
+        case ir.Make(_, fields):
+            return all(_is_trivial(field) for field in fields)
+    return False
+
+
+def network_type(ctx: LoweringContext, value: ir.Expr) -> NetworkType | None:
+    """Return the declared type if `value` is a network variable, or else None."""
+    if not isinstance(value, ir.Variable):
+        return None
+    kind = ctx.model.variables[ctx.shared.variables[value.index]]
+    return kind if isinstance(kind, NetworkType) else None
+
+
+def is_fifo_network(ctx: LoweringContext, value: ir.Expr) -> bool:
+    kind = network_type(ctx, value)
+    return kind is not None and kind.form == "fifo"
+
+
+def describe_value(value: ir.Expr) -> str:
+    """Describe a value for an error message."""
+    return describe_type(value.type, value.value if isinstance(value, ir.Const) and value.source is None else None)
+
+
+def format_object(value: Any) -> str:
+    if isinstance(value, str):
+        return f"the string {value!r}"
+    text = str(getattr(value, "__name__", None) or getattr(value, "name", None) or repr(value))
+    return text if len(text) < 40 else f"this {type(value).__name__}"
