@@ -12,7 +12,6 @@ import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 
-from quorate.codegen.quantifiers import QuantifierEmitter
 from quorate.codegen.set_masks import quantifier_to_masks
 from quorate.codegen.speculation_safety import can_speculate
 from quorate.compiler import ir
@@ -131,7 +130,7 @@ def check(random, probe, folder):
     note(text)
     model = probe.load(text, folder)()
     kernel = probe.Probe(model)
-    in_order = patch.object(QuantifierEmitter, "hoist_conditions", lambda _, node: node)
+    in_order = patch("quorate.codegen.quantifiers._hoist_conditions", lambda _, node: node)
     with patch("quorate.codegen.quantifiers.quantifier_to_masks", return_value=None), in_order:
         loops = probe.Probe(model)
     masks = [quantifier_to_masks(node) for node in quantifiers(kernel.system)]

@@ -23,7 +23,8 @@ class BatchPredicateEmitter(StateScanEmitter):
         super().__init__(module, system, layout, number, plan, "values")
 
     def visit_state(self) -> None:
-        b, holds = self.b, self.emit(self.property.condition)
+        b = self.b
+        holds = self.ctx.emit(self.property.condition)
         target = b.load_at(self.job, int(Job.BUFFER), POINTER)
         b.store(b.zext(holds, I8), b.gep(target, b.sub(self.current.get(), self.load_job(Job.FIRST)), I8))
 
@@ -51,7 +52,9 @@ class BatchPredicates:
         After a runtime error, the result covers only the preceding states."""
         result = (ctypes.c_uint8 * max(1, count))()
         job = (ctypes.c_uint64 * Job.CELLS)()
-        job[Job.STORE], job[Job.END] = states, count
-        job[Job.BUFFER], job[Job.COVERAGE] = ctypes.addressof(result), ctypes.addressof(self._coverage)
+        job[Job.STORE] = states
+        job[Job.END] = count
+        job[Job.BUFFER] = ctypes.addressof(result)
+        job[Job.COVERAGE] = ctypes.addressof(self._coverage)
         entry: Callable[[int], int] = self._code.function(f"values_{index}", ctypes.c_int64, [ctypes.c_void_p])
         return ctypes.string_at(result, entry(ctypes.addressof(job)))

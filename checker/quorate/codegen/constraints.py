@@ -11,17 +11,16 @@ from contextlib import contextmanager
 from dataclasses import replace
 from itertools import groupby
 
-from quorate.codegen.coverage import CoveragePlan
-from quorate.codegen.coverage_codegen import CoverageRecorder
-from quorate.codegen.expressions import EmitFrame
+from quorate.codegen.context import EmitContext, EmitFrame
 from quorate.codegen.guard_hoisting import conjuncts
 from quorate.codegen.kernel_abi import CONSTRAINT_CACHE_BITS, Job
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.module import I1, I64, BasicBlock, Function, Value, i64
+from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, width
 from quorate.codegen.property_memo import MIN_MEMO_NODES, emit_table_hash
 from quorate.codegen.speculation_safety import can_speculate
-from quorate.codegen.statements import StatementEmitter
+from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.host.digest import digest
@@ -31,33 +30,34 @@ _ID_BITS = 12
 
 
 @contextmanager
-def if_constraint_violated(emitter: StatementEmitter, job: Value, constraint: ir.PropertyIR) -> Iterator[None]:
+def if_constraint_violated(ctx: EmitContext, job: Value, constraint: ir.PropertyIR) -> Iterator[None]:
     """Emit the `with` body so that it runs only if the successor violates `constraint`."""
-    with emitter.b.region("allowed") as allowed:
-        with emitter.b.region("broken") as violated:
-            _emit_check(emitter, job, constraint, violated)
-            emitter.b.branch(allowed)
+    with ctx.b.region("allowed") as allowed:
+        with ctx.b.region("broken") as violated:
+            _emit_check(ctx, job, constraint, violated)
+            ctx.b.branch(allowed)
         yield
 
 
-def _emit_check(emitter: StatementEmitter, job: Value, constraint: ir.PropertyIR, violated: BasicBlock) -> None:
-    b, frame = emitter.b, emitter.frame
-    emitter.frame = EmitFrame(frame.states, constraint.locals, frame.on_fault)
+def _emit_check(ctx: EmitContext, job: Value, constraint: ir.PropertyIR, violated: BasicBlock) -> None:
+    b = ctx.b
+    frame = ctx.frame
+    ctx.frame = EmitFrame(frame.states, constraint.locals, frame.on_fault)
     for variable, group in groupby(conjuncts(constraint.condition), _cacheable_variable):
         part = ir.Lazy(constraint.condition.type, "and", tuple(group))
         if variable is None or len([*walk_ir(part)]) < MIN_MEMO_NODES or len(b.module.functions) + 1 >> _ID_BITS:
-            b.branch_if(b.not_(emitter.emit(part)), violated)
+            b.branch_if(b.not_(ctx.emit(part)), violated)
             continue
-        function = _outline_condition(emitter, replace(constraint, condition=part), variable)
+        function = _outline_condition(ctx, replace(constraint, condition=part), variable)
         index = list(b.module.functions).index(function.name)
-        code = emitter.to_packed(variable.type, emitter.emit(variable))
+        code = access.to_packed(b, variable.type, ctx.emit(variable))
         # The key includes the function's index plus one, so it is never 0.
         key = b.or_(code, i64(index + 1 << WORD - _ID_BITS))
         cell = b.gep(job, b.add(emit_table_hash(b, [key], CONSTRAINT_CACHE_BITS), i64(Job.CONSTRAINT_CACHE)))
         with b.if_(b.icmp_unsigned("!=", b.load(cell), key), likely=False):
             b.branch_if(b.not_(b.call(function, [code])), violated)
             b.store(key, cell)
-    emitter.frame = frame
+    ctx.frame = frame
 
 
 def _cacheable_variable(condition: ir.Expr) -> ir.Variable | None:
@@ -73,19 +73,19 @@ def _cacheable_variable(condition: ir.Expr) -> ir.Variable | None:
     return variable if width(variable.type) <= WORD - _ID_BITS else None
 
 
-def _outline_condition(outer: StatementEmitter, prop: ir.PropertyIR, variable: ir.Variable) -> Function:
+def _outline_condition(outer: EmitContext, prop: ir.PropertyIR, variable: ir.Variable) -> Function:
     """Return the function that evaluates `prop` on the packed value of `variable`, emitting it on first use."""
-    module, name = outer.b.module, "allows_" + digest(repr(prop))[:16]
+    module = outer.b.module
+    name = "allows_" + digest(repr(prop))[:16]
     if name not in module.functions:
         b, (code,) = begin_function(module, name, I1, code=I64)
         b.function.internal = True
         b.function.attributes += ["noinline", "cold"]
         state = b.stack_array(I64, outer.layout.words)
-        inner = StatementEmitter(b, outer.system, outer.layout, EmitFrame((state, state), prop.locals, lambda _: None))
-        inner.coverage = CoverageRecorder(b, CoveragePlan(0, ()))
+        inner = new_context(b, outer.system, outer.layout, EmitFrame((state, state), prop.locals, lambda _: None))
         ref = inner.variable_ref(variable.index, 0)
         b.store(i64(0), ref.address)
-        inner.store(ref, inner.from_code(variable.type, code))
+        access.store(b, ref, access.from_code(b, variable.type, code))
         b.ret(inner.emit(prop.condition))
         b.finish()
     return module.functions[name]

@@ -14,11 +14,11 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, nullcontext
 from functools import partial
 
+from quorate.codegen import collections
 from quorate.codegen.block_expansion import emit_expand, load_orbit_size, update_orbit_size
 from quorate.codegen.constraints import if_constraint_violated
+from quorate.codegen.context import EmitContext, EmitFrame
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
-from quorate.codegen.coverage_codegen import CoverageRecorder
-from quorate.codegen.expressions import EmitFrame
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.guard_hoisting import MIN_FILTER_DOMAIN, bag_limit_guard, restrict_to_action, schedule_guards
 from quorate.codegen.guard_prefilter import emit_prefilters, find_prefilter, skip_ruled_out
@@ -26,12 +26,15 @@ from quorate.codegen.kernel_abi import ExpansionStop, Job, StateFlags
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I8, I64, POINTER, Module, Value, i64
 from quorate.codegen.llvm.words import ALL_BITS, copy_words, differing_bits
+from quorate.codegen.loops import each_value
+from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, StateLayout, max_code, width
 from quorate.codegen.pointwise_step_invariants import only_written_key
 from quorate.codegen.property_memo import PropertyMemo
+from quorate.codegen.quantifiers import apply_mask
 from quorate.codegen.set_masks import condition_to_mask
-from quorate.codegen.statements import StatementEmitter
+from quorate.codegen.statements import consume_message, dequeue, new_context
 from quorate.codegen.step_invariants import EmittedStepInvariant, StepResult, emit_step_invariants, emit_stutter_check
 from quorate.codegen.version_ranks import emit_renumbering
 from quorate.compiler import ir
@@ -45,13 +48,14 @@ MAX_UNROLLED_IR_NODES = 1500
 """The size limit for unrolling an action over its argument values, which makes per-node bit offsets constant."""
 
 
-class EntryPointEmitter(StatementEmitter):
+class EntryPointEmitter:
     """Base class for emitters of a generated function whose only argument is a `Job` array of inputs and outputs."""
 
-    def __init__(
-        self, builder: LLVMBuilder, system: ir.System, layout: StateLayout, frame: EmitFrame, job: Value
-    ) -> None:
-        super().__init__(builder, system, layout, frame)
+    def __init__(self, ctx: EmitContext, job: Value) -> None:
+        self.ctx = ctx
+        self.b = ctx.b
+        self.system = ctx.system
+        self.layout = ctx.layout
         self.job = job
 
     def load_job(self, cell: Job) -> Value:
@@ -62,7 +66,8 @@ class EntryPointEmitter(StatementEmitter):
 
     def add_to_counter(self, cell: Job, position: int, amount: Value) -> None:
         """Add `amount`, weighted by the state's orbit size, to a counter in the array that `cell` points to."""
-        b, array = self.b, self.b.load_at(self.job, int(cell), POINTER)
+        b = self.b
+        array = self.b.load_at(self.job, int(cell), POINTER)
         b.store_at(array, position, b.add(b.load_at(array, position), b.mul(amount, load_orbit_size(b, self.job))))
 
 
@@ -87,8 +92,8 @@ class ActionEmitter(EntryPointEmitter):
         # It is called once per strip, so inlining would only make LLVM optimize it twice.
         b.function.attributes.append("noinline")
         frame = EmitFrame((), system.actions[number].locals, self.emit_fault)
-        super().__init__(b, system, layout, frame, job)
-        self.coverage = CoverageRecorder(b, plan)
+        super().__init__(new_context(b, system, layout, frame, plan), job)
+        self.ctx.on_guard = self.on_guard
         self.action_index = number
         self.has_parts = has_parts
         """True if the action is split by message type into several parts, which must count a state only once."""
@@ -106,14 +111,16 @@ class ActionEmitter(EntryPointEmitter):
         """True while emitting steps that are known to violate the first constraint."""
 
     def emit_function(self) -> None:
-        b, words = self.b, self.layout.words
+        b = self.b
+        words = self.layout.words
         store = b.load_at(self.job, int(Job.STORE), POINTER)
         self.buffer = b.load_at(self.job, int(Job.BUFFER), POINTER)
         self.origins = b.load_at(self.job, int(Job.ORIGINS), POINTER)
         live = b.load_at(self.job, int(Job.LIVE), POINTER)
         stutter = b.load_at(self.job, int(Job.STUTTER), POINTER)
         # Offset the pointer so that it can be indexed by state ID.
-        live, strip = b.gep(live, b.sub(i64(0), self.load_job(Job.BLOCK)), I8, inbounds=False), self.load_job(Job.STRIP)
+        live = b.gep(live, b.sub(i64(0), self.load_job(Job.BLOCK)), I8, inbounds=False)
+        strip = self.load_job(Job.STRIP)
         fill_limit = b.sub(self.load_job(Job.CAPACITY), i64(self.max_steps))
         self.filled = b.variable(I64, self.load_job(Job.FILLED))
         self.enabled = b.variable(I64, self.load_job(Job.ENABLED))
@@ -133,7 +140,7 @@ class ActionEmitter(EntryPointEmitter):
         self.finish = b.append_basic_block("finish")
         self.current = b.variable(I64, self.load_job(Job.FIRST))
         end = self.load_job(Job.END)
-        self.coverage.load(b.load_at(self.job, int(Job.COVERAGE), POINTER))
+        self.ctx.coverage.load(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         with self.each_state(end):
             state = self.current.get()
             with b.if_(b.icmp_signed(">", self.filled.get(), fill_limit), likely=False):
@@ -157,13 +164,14 @@ class ActionEmitter(EntryPointEmitter):
         for index, dropped in enumerate(self.dropped):
             with b.if_(b.icmp_unsigned("!=", dropped.get(), i64(0))):
                 self.add_to_counter(Job.DROPPED, index, dropped.get())
-        self.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
+        self.ctx.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.filled.get())
 
     def update_state_flags(self, live: Value) -> None:
         """Update the `StateFlags` of the current state, and count the state if the action is enabled in it."""
         b = self.b
-        before, bits = b.load(live, I8), b.trunc(self.state_flags.get(), I8)
+        before = b.load(live, I8)
+        bits = b.trunc(self.state_flags.get(), I8)
         enabled = b.and_(self.state_flags.get(), i64(int(StateFlags.HAS_STEP)))
         if self.has_parts:
             counted = Value(I8, str(int(StateFlags.COUNTED)))
@@ -176,7 +184,8 @@ class ActionEmitter(EntryPointEmitter):
     @contextmanager
     def each_state(self, end: Value) -> Iterator[None]:
         """Emit the loop over the states to expand, skipping those in which the prefilter found the action disabled."""
-        b, strip = self.b, self.load_job(Job.STRIP)
+        b = self.b
+        strip = self.load_job(Job.STRIP)
 
         def next_candidate(state: Value) -> Value:
             return state if self.prefilter is None else skip_ruled_out(b, self.job, strip, state)
@@ -191,23 +200,25 @@ class ActionEmitter(EntryPointEmitter):
     def emit_state_steps(self) -> None:
         """Emit all steps from the current state. Steps that are certain to violate the first constraint get a separate
         copy of the code, which LLVM reduces to its error checks and counters."""
-        b, done = self.b, self.disabled
+        b = self.b
+        done = self.disabled
         allowed = bag_limit_guard(self.system.constraints[0], self.action) if self.system.constraints else None
         if allowed is not None:
-            with b.if_(b.not_(self.emit(allowed))):
+            with b.if_(b.not_(self.ctx.emit(allowed))):
                 self.is_dropped = True
                 self.emit_argument_loops(0)
                 b.branch(done)
-            self.is_dropped, self.disabled = False, done
+            self.is_dropped = False
+            self.disabled = done
         self.emit_argument_loops(0)
 
     def emit_hoisted_guards(self, level: int) -> None:
         """Emit the guards that need only the first `level` arguments, evaluated in the pre-state."""
-        self.frame.states = (self.old, self.old)
-        self.emit_statements(self.schedule.hoisted[level])
+        self.ctx.frame.states = (self.old, self.old)
+        self.ctx.emit_statements(self.schedule.hoisted[level])
         for guard in self.schedule.filters[level]:
-            is_covered = self.coverage.is_covered(guard.passed, guard.site)
-            with self.b.if_(is_covered), self.b.if_(self.b.not_(self.emit(guard.condition))):
+            is_covered = self.ctx.coverage.is_covered(guard.passed, guard.site)
+            with self.b.if_(is_covered), self.b.if_(self.b.not_(self.ctx.emit(guard.condition))):
                 self.b.branch(self.disabled)
 
     def emit_argument_loops(self, number: int, queue: PackedRef | None = None) -> None:
@@ -217,7 +228,7 @@ class ActionEmitter(EntryPointEmitter):
             return
         choice = self.action.choices[number]
         # Argument domains are evaluated in the pre-state.
-        self.frame.states = (self.old, self.old)
+        self.ctx.frame.states = (self.old, self.old)
         if number == 0 and self.action.receives is not None:
             self.emit_message_loop(choice)
             return
@@ -226,39 +237,44 @@ class ActionEmitter(EntryPointEmitter):
         candidates = None
         if isinstance(choice.domain, ir.AllOf) and choice.domain.type.cardinality <= WORD and not unroll:
             values = SetType(choice.domain.type)
-            candidates = self.filter_domain(number, self.spill(values, i64(max_code(values))))
-        loop = self.each_value(choice.domain, unroll=unroll) if candidates is None else self.each_element(candidates)
+            candidates = self.filter_domain(number, access.spill(self.b, values, i64(max_code(values))))
+        loop = (
+            each_value(self.ctx, choice.domain, unroll=unroll)
+            if candidates is None
+            else self.ctx.each_element(candidates)
+        )
         with loop as value, self.b.region("choice") as self.disabled:
-            self.assign_local(choice.slot, value)
+            self.ctx.assign_local(choice.slot, value)
             self.emit_hoisted_guards(number + 1)
             self.emit_argument_loops(number + 1, queue)
 
     def emit_message_loop(self, choice: ir.Choice) -> None:
         assert isinstance(choice.domain, ir.Elements)
         assert choice.domain.option is not None
-        network = self.emit_ref(choice.domain.container)
+        network = self.ctx.emit_ref(choice.domain.container)
         option = choice.domain.option
         with ExitStack() as stack:
             queue = None
             if isinstance(network.type, MapType):
                 # The queue is in the pre-state; the step dequeues at the same offset in the successor.
-                queue, message = stack.enter_context(self.each_queue_head(network, option))
+                queue, message = stack.enter_context(collections.each_queue_head(self.b, network, option))
             elif network.type.has_bits:
                 candidates = self.filter_domain(0, network)
                 if candidates is not None:
                     # Often no candidate remains, and then the loop setup is skipped too.
-                    stack.enter_context(self.b.if_(self.may_have_message(candidates, option)))
-                message = stack.enter_context(self.each_element(candidates or network, option))
+                    stack.enter_context(self.b.if_(collections.may_have_message(self.b, candidates, option)))
+                message = stack.enter_context(self.ctx.each_element(candidates or network, option))
             else:
-                message = stack.enter_context(self.each_distinct_message(network, option))
-            self.assign_local(choice.slot, message)
+                message = stack.enter_context(collections.each_distinct_message(self.b, network, option))
+            self.ctx.assign_local(choice.slot, message)
             self.disabled = stack.enter_context(self.b.region("choice"))
             self.emit_hoisted_guards(1)
             self.emit_argument_loops(1, queue)
 
     def filter_domain(self, index: int, values: PackedRef) -> PackedRef | None:
         """Copy the bitset `values` of argument `index`, minus what its filters exclude. Return None if none applies."""
-        b, choice = self.b, self.action.choices[index]
+        b = self.b
+        choice = self.action.choices[index]
         if choice.domain.type.cardinality < MIN_FILTER_DOMAIN:
             return None
         filters = [
@@ -269,11 +285,11 @@ class ActionEmitter(EntryPointEmitter):
             if lookup is None:
                 continue
             if remaining is None:
-                remaining = self.allocate(values.type)
-                self.store(remaining, self.load(values))
-            with b.if_(self.coverage.is_covered(guard.passed, guard.site)):
+                remaining = access.allocate(b, values.type)
+                access.store(b, remaining, access.load(b, values))
+            with b.if_(self.ctx.coverage.is_covered(guard.passed, guard.site)):
                 masks = lookup.mask.bits
-                passing = self.apply_mask(lookup, [b.load_at(remaining.address, word) for word in masks], [])
+                passing = apply_mask(self.ctx, lookup, [b.load_at(remaining.address, word) for word in masks], [])
                 for word, bits in zip(masks, passing, strict=True):
                     b.store_at(remaining.address, word, bits)
         return remaining
@@ -281,19 +297,19 @@ class ActionEmitter(EntryPointEmitter):
     def emit_step(self, queue: PackedRef | None) -> None:
         """Emit one step: copy the state, consume the received message, run the body and output the successor."""
         b = self.b
-        self.frame.states = (self.new, self.old)
+        self.ctx.frame.states = (self.new, self.old)
         copy_words(b, self.new, self.old, self.layout.words)
         with b.region("disabled") as self.disabled:
             if queue is not None:
                 offset = b.sub(b.ptrtoint(queue.address, I64), b.ptrtoint(self.old, I64))
-                self.dequeue(PackedRef(queue.type, b.gep(self.new, offset, I8), queue.shift))
+                dequeue(self.ctx, PackedRef(queue.type, b.gep(self.new, offset, I8), queue.shift))
             elif self.action.receives is not None:
                 choice = self.action.choices[0]
                 assert isinstance(choice.domain, ir.Elements)
                 assert choice.domain.option is not None
-                message = self.emit(ir.Local(choice.domain.type, choice.slot))
-                self.consume_message(self.variable_ref(self.action.receives, 0), message, choice.domain.option)
-            self.emit_statements(self.schedule.rest)
+                message = self.ctx.emit(ir.Local(choice.domain.type, choice.slot))
+                consume_message(self.ctx, self.ctx.variable_ref(self.action.receives, 0), message, choice.domain.option)
+            self.ctx.emit_statements(self.schedule.rest)
             self.set_state_flag(StateFlags.HAS_STEP)
             self.generated.add(i64(1))
             self.output_successor()
@@ -306,7 +322,7 @@ class ActionEmitter(EntryPointEmitter):
             self.dropped[0].add(i64(1))
             return
         for index, constraint in enumerate(self.system.constraints):
-            with if_constraint_violated(self, self.job, restrict_to_action(constraint, self.action)):
+            with if_constraint_violated(self.ctx, self.job, restrict_to_action(constraint, self.action)):
                 self.dropped[index].add(i64(1))
                 b.branch(self.disabled)
         self.write_successor(slot)
@@ -329,9 +345,11 @@ class ActionEmitter(EntryPointEmitter):
         needs_check = b.or_(needs_check, b.icmp_unsigned("!=", changed, i64(0)))
         if position in self.pair_rows:
             table, key, row = self.pair_rows[position]
-            refs = [self.variable_ref(table.variable, state) for state in (0, 1)]
-            new, old = (self.load_bits(ref.address, ref.shift, width(ref.type)) for ref in refs)
-            needs_check = b.not_(table.allows_step(b, self.rank(key.type, self.emit(key)), new, old, row.get()))
+            refs = [self.ctx.variable_ref(table.variable, state) for state in (0, 1)]
+            new, old = (access.load_bits(b, ref.address, ref.shift, width(ref.type)) for ref in refs)
+            needs_check = b.not_(
+                table.allows_step(b, ranking.rank(b, key.type, self.ctx.emit(key)), new, old, row.get())
+            )
         with b.if_(needs_check, likely=False if position in self.pair_rows else None):
             # Pass copies, so that the states themselves can stay in registers.
             for copy, source in zip(self.copies, (self.old, self.new), strict=True):
@@ -392,13 +410,13 @@ class StateScanEmitter(EntryPointEmitter):
         b, (job,) = begin_function(module, f"{name}_{number}", I64, job=POINTER)
         self.property = system.properties[number]
         frame = EmitFrame((), self.property.locals, self.emit_fault)
-        super().__init__(b, system, layout, frame, job)
-        self.coverage = CoverageRecorder(b, plan)
+        super().__init__(new_context(b, system, layout, frame, plan), job)
         self.state = b.stack_array(I64, layout.words)
         frame.states = (self.state, self.state)
 
     def emit_function(self) -> None:
-        b, words = self.b, self.layout.words
+        b = self.b
+        words = self.layout.words
         store = b.load_at(self.job, int(Job.STORE), POINTER)
         self.current = b.variable(I64, self.load_job(Job.FIRST))
         end = self.load_job(Job.END)
@@ -407,7 +425,7 @@ class StateScanEmitter(EntryPointEmitter):
             copy_words(b, self.state, source, words)
             self.visit_state()
             self.current.add(i64(1))
-        self.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
+        self.ctx.coverage.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.current.get())
 
     def visit_state(self) -> None:
@@ -430,7 +448,7 @@ class PropertyCheckEmitter(StateScanEmitter):
     def visit_state(self) -> None:
         b = self.b
         with nullcontext() if self.memo is None else self.memo.if_unseen(self.state):
-            holds = self.emit(self.property.condition)
+            holds = self.ctx.emit(self.property.condition)
             with b.if_(holds if self.property.kind == "reachable" else b.not_(holds), likely=False):
                 b.branch(self.done)
 
@@ -439,12 +457,14 @@ def emit_entry_points(module: Module, system: ir.System, layout: StateLayout) ->
     """Add the entry points of all actions and properties to `module`."""
     invariants = emit_step_invariants(module, system, layout)
     stutter = emit_stutter_check(module, system, layout, invariants)
-    expansions, by_action = [], {}
+    expansions = []
+    by_action = {}
     plans = plan_coverage(system)
     names = [action.name for action in system.actions]
     last_parts = {name: index for index, name in enumerate(names) if names.count(name) > 1}
     for index, name in enumerate(names):
-        plan, has_parts = plans[index], name in last_parts
+        plan = plans[index]
+        has_parts = name in last_parts
         emitter = ActionEmitter(
             module, system, layout, index, plan, invariants=invariants, prefilter=True, has_parts=has_parts
         )

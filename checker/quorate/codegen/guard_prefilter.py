@@ -13,9 +13,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import reduce
 
+from quorate.codegen import collections
+from quorate.codegen.context import EmitFrame
 from quorate.codegen.coverage import CoveragePlan
-from quorate.codegen.coverage_codegen import CoverageRecorder
-from quorate.codegen.expressions import EmitFrame
 from quorate.codegen.guard_hoisting import GuardFilter, GuardSchedule
 from quorate.codegen.kernel_abi import STRIP, STRIP_CELLS, Job
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
@@ -23,7 +23,7 @@ from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Mo
 from quorate.codegen.packing.layout import WORD, StateLayout, is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
 from quorate.codegen.speculation_safety import may_fail
-from quorate.codegen.statements import StatementEmitter
+from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
 from quorate.language.types import MapType
@@ -57,7 +57,8 @@ def find_prefilter(action: ir.ActionIR, schedule: GuardSchedule) -> GuardPrefilt
     scalars = (c for c in action.choices if isinstance(c.domain, ir.AllOf) and c.domain.type.is_scalar)
     guarded = (c for c in scalars if any(slots == {c.slot} for _, slots in cheap))
     argument = next((c for c in guarded if 0 < c.domain.type.cardinality <= MAX_ARGUMENT_VALUES), None)
-    conditions, size = [], 0
+    conditions = []
+    size = 0
     for guard, slots in cheap:
         if slots <= (set() if argument is None else {argument.slot}):
             size += len([*walk_ir(guard.condition)]) * (argument.domain.type.cardinality if argument and slots else 1)
@@ -97,7 +98,8 @@ def emit_prefilters(
     entries = list(tests.items())
     variables = {index for _, p in entries for index in read_set((p.bag, *(c.condition for c in p.conditions)))}
     words = sorted({word for index in variables for word in layout.masks(*system.variables[index])})
-    columns, state = {word: b.stack_array(I64, WORD) for word in words}, b.stack_array(I64, layout.words)
+    columns = {word: b.stack_array(I64, WORD) for word in words}
+    state = b.stack_array(I64, layout.words)
     store, coverage = (b.load_at(job, int(cell), POINTER) for cell in (Job.STORE, Job.COVERAGE))
     strip, limit = (b.load_at(job, int(cell)) for cell in (Job.STRIP, Job.LIMIT))
     # Lanes past the last state are evaluated too, so initialize them.
@@ -127,7 +129,7 @@ def emit_prefilters(
     return PrefilterFunction(b.function, frozenset(tests))
 
 
-class _PrefilterEmitter(StatementEmitter):
+class _PrefilterEmitter:
     """Emitter of one action's prefilter, evaluated on the state at a fixed address."""
 
     def __init__(
@@ -141,27 +143,33 @@ class _PrefilterEmitter(StatementEmitter):
         plan: CoveragePlan,
         coverage: Value,
     ) -> None:
-        super().__init__(b, system, layout, EmitFrame((state, state), system.actions[index].locals, lambda _: None))
-        self.index, self.prefilter, self.ruled_out = index, prefilter, b.variable(I64, i64(0))
-        self.coverage = CoverageRecorder(b, plan)
-        self.coverage.load(coverage)
+        self.b = b
+        self.index = index
+        self.prefilter = prefilter
+        self.ruled_out = b.variable(I64, i64(0))
+        frame = EmitFrame((state, state), system.actions[index].locals, lambda _: None)
+        self.ctx = new_context(b, system, layout, frame, plan)
+        self.ctx.coverage.load(coverage)
         # A condition cannot rule out the action while the path to it can still add coverage.
-        self.uncovered = [b.not_(self.coverage.is_covered(c.passed, c.site)) for c in prefilter.conditions]
+        self.uncovered = [b.not_(self.ctx.coverage.is_covered(c.passed, c.site)) for c in prefilter.conditions]
 
     def emit_test(self, bit: Value) -> None:
         """Emit code that sets `bit` in `ruled_out` if the prefilter rejects the state."""
-        b, prefilter, passes = self.b, self.prefilter, bool_constant(False)
+        b = self.b
+        prefilter = self.prefilter
+        passes = bool_constant(False)
         for rank in range(1 if prefilter.argument is None else prefilter.argument.domain.type.cardinality):
             if prefilter.argument is not None:
-                self.assign_local(prefilter.argument.slot, self.unrank(prefilter.argument.domain.type, i64(rank)))
+                value = self.ctx.unrank(prefilter.argument.domain.type, i64(rank))
+                self.ctx.assign_local(prefilter.argument.slot, value)
             results = (
-                b.or_(self.emit(guard.condition), uncovered)
+                b.or_(self.ctx.emit(guard.condition), uncovered)
                 for guard, uncovered in zip(prefilter.conditions, self.uncovered, strict=True)
             )
             passes = b.or_(passes, reduce(b.and_, results, bool_constant(True)))
         if prefilter.bag is not None:
             assert prefilter.bag.option is not None
-            slots = self.test_slot_types(self.emit_ref(prefilter.bag.container), prefilter.bag.option)
+            slots = collections.match_slot_types(b, self.ctx.emit_ref(prefilter.bag.container), prefilter.bag.option)
             passes = b.and_(passes, reduce(b.or_, slots, bool_constant(False)))
         self.ruled_out.set(b.or_(self.ruled_out.get(), b.select(passes, i64(0), bit)))
 
@@ -170,7 +178,10 @@ class PrefilterMaskEmitter:
     """Emitter of the code that updates and reads the disabled-action bitmaps, `strip` (`STRIP` or 1) states at once."""
 
     def __init__(self, b: LLVMBuilder, job: Value, prefilters: PrefilterFunction, strip: int) -> None:
-        self.b, self.job, self.prefilters, self.strip = b, job, prefilters, strip
+        self.b = b
+        self.job = job
+        self.prefilters = prefilters
+        self.strip = strip
         self.ruled_out = b.stack_array(I64, STRIP_CELLS * (max(prefilters.actions) + 1))
         self.offset = b.variable(I64, i64(STRIP))
         """The offset of the current strip within the states that were last prefiltered."""
@@ -186,7 +197,8 @@ class PrefilterMaskEmitter:
     @contextmanager
     def unless_ruled_out(self, action: int) -> Iterator[None]:
         """Wrap an action's call: skip it for a single rejected state, or pass the batch's bitmap in `Job.RULED_OUT`."""
-        b, mask = self.b, self.b.gep(self.ruled_out, STRIP_CELLS * action, inbounds=False)
+        b = self.b
+        mask = b.gep(self.ruled_out, STRIP_CELLS * action, inbounds=False)
         with b.region("tried") as skip:
             if action in self.prefilters.actions and self.strip == 1:
                 part, bit = b.udivmod(self.offset.get(), WORD)

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from quorate.codegen.expressions import EmitFrame, ExpressionEmitter
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import table_initializer
 from quorate.codegen.llvm.module import I1, I8, I64, Function, Module, Value, i64
 from quorate.codegen.llvm.words import fill_words
+from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import StateLayout, cell_layout, width
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
@@ -69,7 +69,8 @@ class CellPairTable:
         """Emit a test that `row` allows a step from the packed map `old` to `new` that changes only the entry at
         `key`."""
         cells = cell_layout(self.kind)
-        bits, shift = cells.bits, cells.emit_shift(b, key)
+        bits = cells.bits
+        shift = cells.emit_shift(b, key)
         before, after = (b.and_(b.lshr(code, shift), i64((1 << bits) - 1)) for code in (old, new))
         return b.trunc(b.lshr(row, _emit_pair_index(b, bits, before, after)), I1)
 
@@ -111,21 +112,24 @@ def _emit_pair_index(b: LLVMBuilder, bits: int, before: Value, after: Value) -> 
     return b.or_(b.shl(before, i64(bits)), after)
 
 
-class _PairTableFiller(ExpressionEmitter):
+class _PairTableFiller:
     """Emitter of the code that fills a pair table by calling the invariant with each pair in the map's first cell."""
 
     def __init__(self, b: LLVMBuilder, system: ir.System, layout: StateLayout, variable: int) -> None:
-        states = tuple(b.stack_array(I64, layout.words) for _ in range(2))
-        super().__init__(b, system, layout, EmitFrame(states, (), lambda _: b.unreachable()))
-        self.map_refs = [self.variable_ref(variable, state) for state in range(2)]
+        self.b = b
+        self.layout = layout
+        self.states = tuple(b.stack_array(I64, layout.words) for _ in range(2))
+        self.map_refs = [access.state_var_ref(b, layout, *system.variables[variable], state) for state in self.states]
 
     def emit_body(self, step: Function, table: Value, stutter: Value, conditions: int) -> None:
-        b, kind = self.b, self.map_refs[0].type
+        b = self.b
+        kind = self.map_refs[0].type
         assert isinstance(kind, MapType)
-        new, old = self.frame.states
+        new, old = self.states
         for state in (new, old):
             fill_words(b, state, self.layout.words)
-        bits, values = width(kind.value_type), kind.value_type.cardinality
+        bits = width(kind.value_type)
+        values = kind.value_type.cardinality
         b.store(i64(-1), stutter)
         with (
             b.for_range(0, 1 << conditions) as row,
@@ -133,8 +137,8 @@ class _PairTableFiller(ExpressionEmitter):
             b.for_range(0, values) as after,
         ):
             for ref, value in zip(self.map_refs, (after, before), strict=True):
-                first = self.cell_ref(ref, i64(0))
-                self.store_bits(first.address, first.shift, bits, value)
+                first = access.cell_ref(b, ref, i64(0))
+                access.store_bits(b, first.address, first.shift, bits, value)
             # Clear the stutter flag for equal values, or the invariant would skip the unchanged cell.
             is_same = b.icmp_unsigned("==", before, after)
             flags = b.or_(b.shl(row, i64(1)), b.select(is_same, i64(0), i64(1)))

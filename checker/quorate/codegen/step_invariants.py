@@ -17,17 +17,17 @@ import enum
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 
-from quorate.codegen.coverage import CoveragePlan
-from quorate.codegen.coverage_codegen import CoverageRecorder
-from quorate.codegen.expressions import EmitFrame
+from quorate.codegen.context import EmitFrame
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
+from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, StateLayout, cell_layout, is_narrow, width
 from quorate.codegen.pointwise_step_invariants import CellPairTable, emit_pair_table, is_pointwise
 from quorate.codegen.speculation_safety import can_speculate
-from quorate.codegen.statements import StatementEmitter
+from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import MapType
@@ -89,21 +89,24 @@ def _reads_old_state_only(fold: ir.Fold) -> bool:
     return is_closed and can_speculate(fold) and all(part.state == 1 for part in parts if isinstance(part, ir.Variable))
 
 
-class StepInvariantEmitter(StatementEmitter):
+class StepInvariantEmitter:
     """Emitter of `step_K(old, new, flags)`, which checks a step invariant given the addresses of both states and the
     old state's precomputed flags (its `Job.STUTTER` byte)."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
         b, (old, new, self.flags) = begin_function(module, f"step_{number}", I64, old=POINTER, new=POINTER, flags=I8)
         self.property = system.properties[number]
-        super().__init__(b, system, layout, EmitFrame((new, old), self.property.locals, self.emit_fault))
-        self.coverage = CoverageRecorder(b, CoveragePlan(0, ()))
+        self.b = b
+        self.ctx = new_context(b, system, layout, EmitFrame((new, old), self.property.locals, self.emit_fault))
         self.precomputed = pre_state_quantifiers(self.property.condition)
         self.map_variable = quantified_map(self.property.condition)
+        self.ctx.load_precomputed = self._load_precomputed
+        if self.map_variable is not None:
+            self.ctx.outermost_loop = partial(self._each_changed_key, self.map_variable)
 
     def emit_function(self) -> Function:
         b = self.b
-        value = self.emit(self.property.condition)
+        value = self.ctx.emit(self.property.condition)
         b.ret(b.select(value, i64(StepResult.HOLDS), i64(StepResult.VIOLATED)))
         b.finish()
         return b.function
@@ -112,36 +115,26 @@ class StepInvariantEmitter(StatementEmitter):
         """Emit a test of one of the flags that were precomputed for the old state (see `Job.STUTTER`)."""
         return self.b.trunc(self.b.lshr(self.flags, Value(I8, str(bit))), I1)
 
-    def emit_quantifier(self, node: ir.Fold) -> Value:
-        """Emit a quantifier, or read its value from the flags if it was precomputed."""
-        if node in self.precomputed:
-            return self.test_flag(1 + self.precomputed.index(node))
-        return super().emit_quantifier(node)
-
-    @contextmanager
-    def each_value(self, domain: ir.Domain, *, unroll: bool = False) -> Iterator[Value]:
-        """Emit a loop over a domain. The outermost loop, emitted first, may skip map keys whose values did not
-        change."""
-        index, self.map_variable = self.map_variable, None
-        with super().each_value(domain, unroll=unroll) if index is None else self._each_changed_key(index) as value:
-            yield value
+    def _load_precomputed(self, node: ir.Fold) -> Value | None:
+        """Read the value of a quantifier from the flags, or return None if it was not precomputed."""
+        return self.test_flag(1 + self.precomputed.index(node)) if node in self.precomputed else None
 
     @contextmanager
     def _each_changed_key(self, index: int) -> Iterator[Value]:
         """Emit a loop over the map keys whose values changed, or over all keys if stuttering violates the invariant."""
         b = self.b
-        new, old = (self.variable_ref(index, state) for state in (0, 1))
+        new, old = (self.ctx.variable_ref(index, state) for state in (0, 1))
         kind = new.type
         assert isinstance(kind, MapType)
         cells = cell_layout(kind)
-        codes = [self.load_bits(ref.address, ref.shift, width(kind)) for ref in (new, old)]
+        codes = [access.load_bits(b, ref.address, ref.shift, width(kind)) for ref in (new, old)]
         pending = b.variable(I64, b.select(self.test_flag(0), b.xor(*codes), i64((1 << cells.bits * cells.count) - 1)))
         with b.while_(lambda: b.icmp_unsigned("!=", pending.get(), i64(0))):
             # The first key occupies the highest bits.
             key = cells.emit_index(b, b.sub(i64(WORD - 1), b.leading_zeros(pending.get())))
             pending.set(b.and_(pending.get(), b.sub(b.shl(i64(1), cells.emit_shift(b, key)), i64(1))))
             with b.region("next"):
-                yield self.unrank(kind.key_type, key)
+                yield self.ctx.unrank(kind.key_type, key)
 
     def emit_fault(self, site: int) -> None:
         self.b.ret(i64(StepResult.FAULT + site))
@@ -152,7 +145,7 @@ class StepInvariantEmitter(StatementEmitter):
         masks: dict[int, int] = {}
         for node in walk_ir(self.property.condition):
             if isinstance(node, ir.Variable) and node.state == 0:
-                for word, mask in self.layout.masks(*self.system.variables[node.index]).items():
+                for word, mask in self.ctx.layout.masks(*self.ctx.system.variables[node.index]).items():
                     masks[word] = masks.get(word, 0) | mask
         return masks
 
@@ -166,7 +159,8 @@ def emit_step_invariants(module: Module, system: ir.System, layout: StateLayout)
     }
     emitted = []
     for index, emitter in emitters.items():
-        variable, function = emitter.map_variable, emitter.emit_function()
+        variable = emitter.map_variable
+        function = emitter.emit_function()
         conditions = len(emitter.precomputed)
         table = None
         if variable is not None and is_pointwise(emitter.property.condition, variable, emitter.precomputed):
@@ -194,10 +188,10 @@ def emit_stutter_check(
         row = b.gep(stutter, b.mul(b.sub(state, first), i64(len(invariants))), I8)
         for position, invariant in enumerate(invariants):
             frame = EmitFrame((source, source), system.properties[invariant.index].locals, lambda _: b.unreachable())
-            emitter, flags = StatementEmitter(b, system, layout, frame), Value(I8, "0")
-            emitter.coverage = CoverageRecorder(b, CoveragePlan(0, ()))
+            ctx = new_context(b, system, layout, frame)
+            flags = Value(I8, "0")
             for bit, fold in enumerate(invariant.precomputed, 1):
-                flags = b.or_(flags, b.shl(b.zext(emitter.emit(fold), I8), Value(I8, str(bit))))
+                flags = b.or_(flags, b.shl(b.zext(ctx.emit(fold), I8), Value(I8, str(bit))))
             holds = b.variable(I64, i64(1))
             always = bool_constant(False)
             if invariant.table is not None:

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from quorate.codegen.collections import CollectionEmitter
+from quorate.codegen import collections
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I64, POINTER, VOID, Function, Module, Value, i64
+from quorate.codegen.packing import access
 from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.layout import StateLayout, is_narrow
 from quorate.language.types import (
@@ -44,7 +45,7 @@ def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], la
         for ref in refs:
             emitter.collect_used_versions(ref)
         count = state_var_ref(b, layout, name, counter, state)
-        emitter.store(count, emitter.renumber_counter(emitter.load(count)))
+        access.store(emitter.b, count, emitter.renumber_counter(access.load(emitter.b, count)))
         used = emitter.used.get()
         # Usually the versions in use have no gaps, and nothing needs renumbering.
         with b.if_(b.icmp_unsigned("!=", b.and_(used, b.add(used, i64(1))), i64(0))):
@@ -54,16 +55,18 @@ def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], la
     return b.function
 
 
-class _VersionRankEmitter(CollectionEmitter):
+class _VersionRankEmitter:
     """Emitter of the code that renumbers versions: it collects those in use, then replaces each with its rank."""
 
     def __init__(self, builder: LLVMBuilder, version_type: VersionType) -> None:
-        super().__init__(builder)
+        self.b = builder
         self.version_type = version_type
         self.used = builder.variable(I64, i64(0))
 
     def collect_used_versions(self, ref: PackedRef) -> None:
-        self._visit_versions(ref, lambda v: self._mark_used(self.b.shl(i64(1), self.load(v)), v.type), writes=False)
+        self._visit_versions(
+            ref, lambda v: self._mark_used(self.b.shl(i64(1), access.load(self.b, v)), v.type), writes=False
+        )
 
     def _mark_used(self, bits: Value, kind: Type) -> None:
         """Mark each version `v` in the bitset `bits` as used, and also `v + 1` to `v + kind.headroom`."""
@@ -84,7 +87,9 @@ class _VersionRankEmitter(CollectionEmitter):
 
     def renumber(self, ref: PackedRef) -> None:
         """Replace every version stored in `ref` with its rank."""
-        self._visit_versions(ref, lambda leaf: self.store(leaf, self._rank_of(self.load(leaf))), writes=True)
+        self._visit_versions(
+            ref, lambda leaf: access.store(self.b, leaf, self._rank_of(access.load(self.b, leaf))), writes=True
+        )
 
     def _rank_of(self, version: Value) -> Value:
         b = self.b
@@ -93,7 +98,8 @@ class _VersionRankEmitter(CollectionEmitter):
 
     def _visit_versions(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
         """Call `visit` on each version nested in `ref`. With `writes`, store unpacked copies back afterward."""
-        kind, b = ref.type, self.b
+        kind = ref.type
+        b = self.b
         if self.version_type not in version_types(kind):
             return
         match kind:
@@ -101,52 +107,52 @@ class _VersionRankEmitter(CollectionEmitter):
                 visit(ref)
             case RecordType():
                 for name in kind.fields:
-                    self._visit_versions(self.field_ref(ref, name), visit, writes=writes)
+                    self._visit_versions(access.field_ref(b, ref, name), visit, writes=writes)
             case OptionType():
-                value = self.load(ref)
-                with b.if_(self.is_some(kind, value)):
+                value = access.load(b, ref)
+                with b.if_(access.is_some(b, kind, value)):
                     if not is_narrow(kind):
-                        self._visit_versions(self.payload_ref(kind, kind.of, value), visit, writes=writes)
+                        self._visit_versions(access.payload_ref(b, kind, kind.of, value), visit, writes=writes)
                         return
-                    inner = self.spill(kind.of, self.unwrap(kind, value))
+                    inner = access.spill(b, kind.of, access.unwrap(b, kind, value))
                     self._visit_versions(inner, visit, writes=writes)
                     if writes:
-                        self.store(ref, self.wrap_some(kind, self.load(inner)))
+                        access.store(b, ref, access.wrap_some(b, kind, access.load(b, inner)))
             case UnionType():
-                value = self.load(ref)
+                value = access.load(b, ref)
                 for tag, option in enumerate(kind.options):
-                    with b.if_(self.has_tag(kind, tag, value)):
+                    with b.if_(access.has_tag(b, kind, tag, value)):
                         if not is_narrow(kind):
-                            self._visit_versions(self.payload_ref(kind, option, value), visit, writes=writes)
+                            self._visit_versions(access.payload_ref(b, kind, option, value), visit, writes=writes)
                             continue
-                        inner = self.spill(option, self.extract_message(kind, tag, value))
+                        inner = access.spill(b, option, access.extract_message(b, kind, tag, value))
                         self._visit_versions(inner, visit, writes=writes)
                         if writes:
-                            self.store(ref, self.wrap_message(kind, option, self.load(inner)))
+                            access.store(b, ref, access.wrap_message(b, kind, option, access.load(b, inner)))
             case MapType():
                 with b.for_range(0, kind.key_type.cardinality) as key:
-                    self._visit_versions(self.cell_ref(ref, key), visit, writes=writes)
+                    self._visit_versions(access.cell_ref(b, ref, key), visit, writes=writes)
             case SeqType():
-                with b.for_range(i64(0), self.seq_length(ref)) as index:
-                    self._visit_versions(self.cell_ref(ref, index), visit, writes=writes)
+                with b.for_range(i64(0), access.seq_length(b, ref)) as index:
+                    self._visit_versions(access.cell_ref(b, ref, index), visit, writes=writes)
             case SetType() if kind.has_bits:
                 self._visit_bitset(ref, visit, writes=writes)
             case SetType() | BagType():
                 with b.for_range(0, kind.slots) as index:
-                    self._visit_versions(self.cell_ref(ref, index), visit, writes=writes)
+                    self._visit_versions(access.cell_ref(b, ref, index), visit, writes=writes)
 
     def _visit_bitset(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
         """Visit the versions in a bitset. With `writes`, rebuild the set, because its elements change rank."""
         kind = ref.type
         assert isinstance(kind, SetType)
         if isinstance(kind.element, VersionType) and not writes:
-            self._mark_used(self.load(ref), kind.element)
+            self._mark_used(access.load(self.b, ref), kind.element)
             return
-        rebuilt = self.allocate_zeroed(kind)
-        with self.each_element(ref) as element:
-            inner = self.spill(kind.element, element)
+        rebuilt = access.allocate_zeroed(self.b, kind)
+        with collections.each_element(self.b, ref) as element:
+            inner = access.spill(self.b, kind.element, element)
             self._visit_versions(inner, visit, writes=writes)
             if writes:
-                self.add(rebuilt, self.load(inner), lambda _: None)
+                collections.add(self.b, rebuilt, access.load(self.b, inner), lambda _: None)
         if writes:
-            self.store(ref, self.load(rebuilt))
+            access.store(self.b, ref, access.load(self.b, rebuilt))

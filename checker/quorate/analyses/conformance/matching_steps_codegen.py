@@ -23,6 +23,7 @@ from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_modul
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import POINTER, Module, Value, i64
 from quorate.codegen.llvm.words import copy_words, fill_words
+from quorate.codegen.packing import access
 from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
@@ -57,9 +58,8 @@ class MatchingStepEmitter(ActionEmitter):
         packed = self.b.gep(self.arguments, 1)
         fill_words(self.b, packed, self.arg_layout.words)
         for choice, (name, kind) in zip(self.action.choices, argument_types(self.action), strict=True):
-            self.store(
-                state_var_ref(self.b, self.arg_layout, name, kind, packed), self.emit(ir.Local(kind, choice.slot))
-            )
+            ref = state_var_ref(self.b, self.arg_layout, name, kind, packed)
+            access.store(self.b, ref, self.ctx.emit(ir.Local(kind, choice.slot)))
         self.emit_mask_check(Job.OBSERVED_ARGUMENTS, packed, self.arg_layout.words)
         super().emit_step(queue)
 

@@ -25,6 +25,7 @@ from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I16, I32, I64, POINTER, Module, Value, i32, i64
+from quorate.codegen.packing import ranking
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
@@ -118,7 +119,7 @@ class EdgeEmitter(ActionEmitter):
         code = i64(0)
         for position, count in self.label.digits:
             choice = self.action.choices[position]
-            rank = self.rank(choice.domain.type, self.emit(ir.Local(choice.domain.type, choice.slot)))
+            rank = ranking.rank(self.b, choice.domain.type, self.ctx.emit(ir.Local(choice.domain.type, choice.slot)))
             code = self.b.add(self.b.mul(code, i64(count)), rank)
         self.step_label = self.b.variable(I64, self.b.add(code, i64(self.label.base)))
         super().emit_step(queue)
@@ -126,7 +127,7 @@ class EdgeEmitter(ActionEmitter):
     def output_successor(self) -> None:
         b = self.b
         for constraint in self.system.constraints:
-            with if_constraint_violated(self, self.job, restrict_to_action(constraint, self.action)):
+            with if_constraint_violated(self.ctx, self.job, restrict_to_action(constraint, self.action)):
                 self.set_state_flag(StateFlags.PRUNED)
                 self.emit_pruned_edge()
                 b.branch(self.disabled)

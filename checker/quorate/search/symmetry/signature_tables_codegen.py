@@ -10,11 +10,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from quorate.codegen import collections
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.llvm.vectors import add_words
 from quorate.codegen.llvm.words import as_value, each_word
+from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.layout import WORD, StateLayout, width
 from quorate.codegen.property_memo import emit_table_hash
 from quorate.codegen.set_masks import is_enumerable
@@ -66,32 +68,35 @@ class TableSignatureEmitter(SignatureEmitter):
         match kind:
             case _ if is_enumerable(kind) and self._fits_table(1 << min(WORD, width(kind))):
                 table = self._table(salt, 1 << width(kind), lambda inner, row: _fill_value(inner, row, kind, salt))
-                self._add_row(table, self.to_packed(kind, value))
+                self._add_row(table, access.to_packed(b, kind, value))
             case SetType() if kind.has_bits and self._fits_table(kind.element.cardinality):
                 ranks = kind.element.cardinality
                 table = self._table(salt, ranks, lambda inner, row: _fill_set(inner, row, kind, salt))
-                for iteration in self.bitset_word_loops(kind, value):
+                for iteration in collections.bitset_word_loops(b, kind, value):
                     with iteration as rank:
                         self._add_row(table, rank)
             case MapType() if is_enumerable(kind.value_type) and self._fits_table(
                 kind.key_type.cardinality << min(WORD, width(kind.value_type))
             ):
-                bits, keys = width(kind.value_type), kind.key_type.cardinality
+                bits = width(kind.value_type)
+                keys = kind.key_type.cardinality
                 table = self._table(salt, keys << bits, lambda inner, row: _fill_map(inner, row, kind, salt))
-                entries = self.spill(kind, value)
+                entries = access.spill(b, kind, value)
                 for key in map(as_value, each_word(b, keys)):
-                    cell = self.cell_ref(entries, key)
-                    self._add_row(table, b.add(self.load_bits(cell.address, cell.shift, bits), b.shl(key, i64(bits))))
+                    cell = access.cell_ref(b, entries, key)
+                    self._add_row(
+                        table, b.add(access.load_bits(b, cell.address, cell.shift, bits), b.shl(key, i64(bits)))
+                    )
             case MapType() if self._fits_cache_key(width(kind.value_type) + kind.key_type.cardinality.bit_length()):
-                entries = self.spill(kind, value)
+                entries = access.spill(b, kind, value)
                 with b.for_range(0, kind.key_type.cardinality) as rank:
-                    item = self.load(self.cell_ref(entries, rank))
-                    code = b.or_(self.to_packed(kind.value_type, item), b.shl(rank, i64(width(kind.value_type))))
+                    item = access.load(b, access.cell_ref(b, entries, rank))
+                    code = b.or_(access.to_packed(b, kind.value_type, item), b.shl(rank, i64(width(kind.value_type))))
                     with self._on_cache_miss(code, salt):
-                        self.add_entry(kind, self.unrank(kind.key_type, rank), item, salt)
+                        self.add_entry(kind, ranking.unrank(b, kind.key_type, rank), item, salt)
             case SetType() | BagType() | SeqType() if self._fits_cache_key(width(kind.element)):
-                elements = self.each_element(self.spill(kind, value))
-                with elements as element, self._on_cache_miss(self.to_packed(kind.element, element), salt):
+                elements = collections.each_element(b, access.spill(b, kind, value))
+                with elements as element, self._on_cache_miss(access.to_packed(b, kind.element, element), salt):
                     self.add_value(kind.element, element, child_salt(salt, 0), lambda: i64(0))
             case _:
                 super().add_variable(kind, value, salt)
@@ -118,7 +123,8 @@ class TableSignatureEmitter(SignatureEmitter):
         slot = emit_table_hash(b, [key], self.cache_bits)
         with b.if_(b.icmp_unsigned("!=", b.load_at(self.cache_keys, slot), key), likely=False):
             b.store_at(self.cache_keys, slot, key)
-            row, saved = b.gep(self.cache_rows, b.mul(slot, i64(self.stride))), self.signatures
+            row = b.gep(self.cache_rows, b.mul(slot, i64(self.stride)))
+            saved = self.signatures
             for i in range(self.stride):
                 b.store_at(row, i, i64(0))
             self.signatures = self._split_row(b, row)
@@ -142,19 +148,22 @@ class TableSignatureEmitter(SignatureEmitter):
 def _fill_set(emitter: SignatureEmitter, begin_row: Callable[[Value], None], kind: Any, salt: int) -> None:
     with emitter.b.for_range(0, kind.element.cardinality) as rank:
         begin_row(rank)
-        emitter.add_value(kind.element, emitter.unrank(kind.element, rank), child_salt(salt, 0), lambda: i64(0))
+        emitter.add_value(
+            kind.element, ranking.unrank(emitter.b, kind.element, rank), child_salt(salt, 0), lambda: i64(0)
+        )
 
 
 def _fill_map(emitter: SignatureEmitter, begin_row: Callable[[Value], None], kind: Any, salt: int) -> None:
-    b, bits = emitter.b, width(kind.value_type)
+    b = emitter.b
+    bits = width(kind.value_type)
     with b.for_range(0, kind.key_type.cardinality) as key, b.for_range(0, kind.value_type.cardinality) as rank:
-        item = emitter.unrank(kind.value_type, rank)
-        begin_row(b.add(b.shl(key, i64(bits)), emitter.to_packed(kind.value_type, item)))
-        emitter.add_entry(kind, emitter.unrank(kind.key_type, key), item, salt)
+        item = ranking.unrank(b, kind.value_type, rank)
+        begin_row(b.add(b.shl(key, i64(bits)), access.to_packed(b, kind.value_type, item)))
+        emitter.add_entry(kind, ranking.unrank(b, kind.key_type, key), item, salt)
 
 
 def _fill_value(emitter: SignatureEmitter, begin_row: Callable[[Value], None], kind: Type, salt: int) -> None:
     with emitter.b.for_range(0, kind.cardinality) as rank:
-        value = emitter.unrank(kind, rank)
-        begin_row(emitter.to_packed(kind, value))
+        value = ranking.unrank(emitter.b, kind, rank)
+        begin_row(access.to_packed(emitter.b, kind, value))
         emitter.add_value(kind, value, salt, lambda: i64(0))

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from quorate.codegen.collections import CollectionEmitter
+from quorate.codegen import collections
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
+from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.access import state_var_ref
 from quorate.codegen.packing.layout import StateLayout
 from quorate.language.types import (
@@ -31,7 +32,7 @@ MARKED_NODE_HASH = 1
 """The hash of the node whose signature is being computed. All other nodes hash to 0 meanwhile."""
 
 
-class SignatureEmitter(CollectionEmitter):
+class SignatureEmitter:
     """An emitter of the signatures of a state's nodes. `signatures` has one output array per node type."""
 
     def __init__(
@@ -41,8 +42,10 @@ class SignatureEmitter(CollectionEmitter):
         layout: StateLayout,
         signatures: dict[NodeType, Value],
     ) -> None:
-        super().__init__(builder)
-        self.variables, self.layout, self.signatures = variables, layout, signatures
+        self.b = builder
+        self.variables = variables
+        self.layout = layout
+        self.signatures = signatures
         self.marks = {kind: builder.stack_array(I64, kind.cardinality) for kind in signatures}
         self.labels = self.marks
         self._zero_arrays(self.marks)
@@ -64,7 +67,8 @@ class SignatureEmitter(CollectionEmitter):
 
     def load_variables(self, state: Value) -> list[tuple[Type, Value]]:
         return [
-            (kind, self.load(state_var_ref(self.b, self.layout, name, kind, state))) for name, kind in self.variables
+            (kind, access.load(self.b, state_var_ref(self.b, self.layout, name, kind, state)))
+            for name, kind in self.variables
         ]
 
     # -- hashes
@@ -91,23 +95,23 @@ class SignatureEmitter(CollectionEmitter):
         result = b.variable(I64, i64(0))
         match kind:
             case OptionType():
-                with b.if_(self.is_some(kind, value)):
-                    result.set(self.splitmix64(self.hash_value(kind.of, self.unwrap(kind, value))))
+                with b.if_(access.is_some(b, kind, value)):
+                    result.set(self.splitmix64(self.hash_value(kind.of, access.unwrap(b, kind, value))))
             case UnionType():
                 for tag, option in enumerate(kind.options):
-                    with b.if_(self.has_tag(kind, tag, value)):
+                    with b.if_(access.has_tag(b, kind, tag, value)):
                         result.set(
                             self.splitmix64(
-                                b.add(self.hash_value(option, self.extract_message(kind, tag, value)), i64(tag))
+                                b.add(self.hash_value(option, access.extract_message(b, kind, tag, value)), i64(tag))
                             )
                         )
             case MapType():
                 self.for_each_entry(kind, value, lambda key, item: result.add(self.hash_entry(kind, key, item)))
             case SeqType():
-                with self.each_element(self.spill(kind, value)) as element:
+                with collections.each_element(b, access.spill(b, kind, value)) as element:
                     result.set(self.combine_hashes(result.get(), self.hash_value(kind.element, element)))
             case SetType() | BagType():
-                with self.each_element(self.spill(kind, value)) as element:
+                with collections.each_element(b, access.spill(b, kind, value)) as element:
                     result.add(self.splitmix64(self.hash_value(kind.element, element)))
             case _:
                 raise TypeError(kind)
@@ -128,13 +132,17 @@ class SignatureEmitter(CollectionEmitter):
         return self.hash_sequence([(kind.key_type, key), (kind.value_type, item)])
 
     def load_fields(self, kind: RecordType, value: Value) -> list[tuple[Type, Value]]:
-        record = self.spill(kind, value)
-        return [(field, self.load(self.field_ref(record, name))) for name, field in kind.fields.items()]
+        record = access.spill(self.b, kind, value)
+        return [
+            (field, access.load(self.b, access.field_ref(self.b, record, name))) for name, field in kind.fields.items()
+        ]
 
     def for_each_entry(self, kind: MapType, value: Value, visit: Callable[[Value, Value], None]) -> None:
-        entries = self.spill(kind, value)
+        entries = access.spill(self.b, kind, value)
         with self.b.for_range(0, kind.key_type.cardinality) as rank:
-            visit(self.unrank(kind.key_type, rank), self.load(self.cell_ref(entries, rank)))
+            visit(
+                ranking.unrank(self.b, kind.key_type, rank), access.load(self.b, access.cell_ref(self.b, entries, rank))
+            )
 
     # -- signatures
 
@@ -151,19 +159,19 @@ class SignatureEmitter(CollectionEmitter):
                 b.store_at(self.marks[kind], value, i64(0))
                 b.store_at(self.signatures[kind], value, b.add(b.load_at(self.signatures[kind], value), contribution))
             case OptionType():
-                with b.if_(self.is_some(kind, value)):
-                    self.add_value(kind.of, self.unwrap(kind, value), salt, context)
+                with b.if_(access.is_some(b, kind, value)):
+                    self.add_value(kind.of, access.unwrap(b, kind, value), salt, context)
             case UnionType():
                 for i, option in enumerate(kind.options):
-                    with b.if_(self.has_tag(kind, i, value)):
-                        self.add_value(option, self.extract_message(kind, i, value), child_salt(salt, i), context)
+                    with b.if_(access.has_tag(b, kind, i, value)):
+                        self.add_value(option, access.extract_message(b, kind, i, value), child_salt(salt, i), context)
             case RecordType():
                 for i, (field, item) in enumerate(self.load_fields(kind, value)):
                     self.add_value(field, item, child_salt(salt, i), lambda: self.hash_value(kind, value))
             case MapType():
                 self.for_each_entry(kind, value, lambda key, item: self.add_entry(kind, key, item, salt))
             case SetType() | BagType() | SeqType():
-                with self.each_element(self.spill(kind, value)) as element:
+                with collections.each_element(b, access.spill(b, kind, value)) as element:
                     self.add_value(kind.element, element, child_salt(salt, 0), lambda: i64(0))
             case _:
                 raise TypeError(kind)

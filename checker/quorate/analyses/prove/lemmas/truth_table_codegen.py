@@ -12,6 +12,7 @@ from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I8, I64, POINTER, Module, Value, i64
+from quorate.codegen.loops import nested_loops
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 
@@ -32,12 +33,12 @@ class TruthTableEmitter(StateScanEmitter):
         buffer = b.load_at(self.job, int(Job.BUFFER), POINTER)
         offset = b.variable(I64, b.mul(self.current.get(), self.load_job(Job.CAPACITY)))
         self.next_iteration = self.done
-        with self.nested_loops(fold.loops):
+        with nested_loops(self.ctx, fold.loops):
             target = b.gep(buffer, offset.get(), I8)
             offset.add(i64(1))
             b.store(Value(I8, str(EVALUATION_FAILED)), target)
             with b.region("turn") as self.next_iteration:
-                b.store(b.zext(self.emit(fold.element), I8), target)
+                b.store(b.zext(self.ctx.emit(fold.element), I8), target)
 
     def emit_fault(self, site: int) -> None:
         self.b.branch(self.next_iteration)
