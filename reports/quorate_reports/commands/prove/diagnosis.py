@@ -12,8 +12,8 @@ from quorate.data.results import ProofResult
 from quorate.data.verdict import Proved
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.trace import write_trace
-from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_parameters, pluralize
+from quorate_reports.text.values import format_parameters, printable
+from quorate_reports.text.wording import pluralize
 
 
 def write_diagnosis(page: TextPage, result: ProofResult) -> None:
