@@ -159,12 +159,16 @@ class Writer:
             body += [f"for k in {domain}:", *(f"    {line}" for line in inside)]
         return body
 
+    def members(self):
+        """Return the variables and helpers that the actions and quantities use, as blocks of lines."""
+        variables = [f"{name} = {VARIABLES[name][0].format(form=self.form)}" for name in self.names]
+        return [variables, TALLY] if "colors" in self.names else [variables]
+
     def model(self, claims=()):
         """Return the model's source, with a helper for each quantity and an invariant for each claim."""
-        parts = [[f"{name} = {VARIABLES[name][0].format(form=self.form)}" for name in self.names]]
+        parts = self.members()
         for number, body in enumerate(self.bodies):
             parts.append(["@action(i=N, j=N)", f"def act{number}(self, i, j):", *(f"    {line}" for line in body)])
-        parts += [TALLY] * ("colors" in self.names)
         parts += [[f"def quantity{n}(self):", f"    return {text}"] for n, text in enumerate(self.quantities)]
         parts += [["@invariant", f"def claim{n}(self):", f"    return {text}"] for n, text in enumerate(claims)]
         body = "\n\n".join("\n".join(f"    {line}" for line in part) for part in parts)

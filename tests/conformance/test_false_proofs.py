@@ -1,6 +1,7 @@
 """Soundness of parameterized proofs: a claim that native Python refutes with 1 to 7 nodes is never proved."""
 
 from collections import Counter
+from functools import partial
 from random import Random
 
 import pytest
@@ -26,10 +27,10 @@ def reached(model, random, walks=3):
     return list(states)
 
 
-def try_model(seed, tallies, probe, folder):
+def try_model(seed, make_writer, probe, folder):
     """Validate a random model's encoding and check each proof natively. Return the claim counts by outcome."""
     random = Random(seed)
-    writer = tallies.Writer(random)
+    writer = make_writer(random)
     bare, values = probe.load(writer.model(), folder), []
     for number in range(len(writer.quantities)):
         small = bare(nodes=random.randint(1, 3))
@@ -59,6 +60,19 @@ def try_model(seed, tallies, probe, folder):
 @pytest.mark.parametrize("seeds", [range(9, 15), pytest.param(range(15, 150), marks=pytest.mark.full)])
 def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
     tallies = module("tallies")
-    outcomes = sum((try_model(seed, tallies, probe, folder) for seed in seeds), Counter())
+    outcomes = sum((try_model(seed, tallies.Writer, probe, folder) for seed in seeds), Counter())
     assert outcomes["proved"] >= len(seeds) // 2
     assert outcomes["false"] >= len(seeds)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 70), marks=pytest.mark.full)])
+def test_a_false_claim_about_min_or_max_is_never_proved(seeds, module, probe, folder):
+    module("tallies")
+    selections = module("selections")
+    sources = list(selections.SOURCES)
+    outcomes = Counter()
+    for seed in seeds:
+        outcomes += try_model(seed, partial(selections.Writer, source=sources[seed % len(sources)]), probe, folder)
+    assert not outcomes["refused"]
+    assert outcomes["proved"] >= len(seeds)

@@ -10,9 +10,9 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
-from quorate.analyses.prove.parameterized.values import FormulaSymbols, canonical_vars, for_all, free_variables
+from quorate.analyses.prove.parameterized.values import FormulaSymbols, canonical_vars, exists, for_all, free_variables
 from quorate.language.types import NodeType, Type
-from quorate.smt.terms import BoolTerm, to_z3_bool
+from quorate.smt.terms import BoolTerm, implies, to_z3_bool
 
 
 class AxiomStore:
@@ -30,6 +30,7 @@ class AxiomStore:
         self.costly_axioms: dict[str, Any] = {}
         """Axioms that slow z3 down and are rarely needed, by the name of the sort that they constrain."""
         self._skolem_functions: dict[int, tuple[Any, Any]] = {}
+        self._choice_functions: dict[tuple[int, str], tuple[Any, Any]] = {}
         self.opaque_types: dict[str, Type] = {}
         """The nested map, set and long sequence types that are encoded as uninterpreted sorts, by sort name."""
         self._symbol_cache: dict[int, FormulaSymbols] = {}
@@ -70,8 +71,7 @@ class AxiomStore:
     def skolem_term(self, value: Any, claim: BoolTerm) -> Any:
         """Return a Skolem term for the variable `value` that satisfies `claim`. Equal claims share one function. The
         term depends on the claim's other free variables, and a solution must exist for all their values."""
-        free = [var for var in free_variables(claim) if not var.eq(value)]
-        canonical = z3.substitute(to_z3_bool(claim), *zip([value, *free], canonical_vars([value, *free]), strict=True))
+        free, canonical = _canonical_claim(value, claim)
         if canonical.get_id() not in self._skolem_functions:
             name = f"number {hashlib.sha256(canonical.sexpr().encode()).hexdigest()}"
             function = z3.Function(name, *(var.sort() for var in free), value.sort())
@@ -84,6 +84,26 @@ class AxiomStore:
         """Return the defining claim and the function of each Skolem term. In a claim, variable 0 is the value."""
         return list(self._skolem_functions.values())
 
+    def choice_term(self, value: Any, condition: BoolTerm, rule: str) -> Any:
+        """Return a term for the variable `value` that satisfies `condition` if any value does (Hilbert's epsilon).
+
+        `rule` names the way in which the model chooses among several such values. The solver does not know that way,
+        so two terms share a function only if both their conditions and their rules are equal.
+        """
+        free, canonical = _canonical_claim(value, condition)
+        key = canonical.get_id(), rule
+        if key not in self._choice_functions:
+            digest = hashlib.sha256(f"{rule} {canonical.sexpr()}".encode()).hexdigest()
+            function = z3.Function(f"choice {digest}", *(var.sort() for var in free), value.sort())
+            self._choice_functions[key] = canonical, function
+            is_satisfied = z3.substitute(to_z3_bool(condition), (value, function(*free)))
+            self.add_axiom(for_all(free, implies(exists([value], condition), is_satisfied)), function)
+        return self._choice_functions[key][1](*free)
+
+    def choice_definitions(self) -> list[tuple[Any, Any]]:
+        """Return the condition and the function of each choice term. In a condition, variable 0 is the value."""
+        return list(self._choice_functions.values())
+
     def all_axioms(self) -> list[tuple[frozenset[str], BoolTerm]]:
         """Return every axiom that a query may assume, each with the names of the functions that it constrains."""
         general = (*self.params.assumptions, *self.costly_axioms.values())
@@ -94,3 +114,10 @@ class AxiomStore:
         is_new = name not in self._declared_names
         self._declared_names.add(name)
         return is_new
+
+
+def _canonical_claim(value: Any, claim: BoolTerm) -> tuple[list[Any], Any]:
+    """Return a claim's free variables other than `value`, and the claim with all of them named by position."""
+    free = [var for var in free_variables(claim) if not var.eq(value)]
+    variables = [value, *free]
+    return free, z3.substitute(to_z3_bool(claim), *zip(variables, canonical_vars(variables), strict=True))

@@ -16,11 +16,18 @@ from quorate.analyses.prove.parameterized.cardinality import (
     count_to_term,
     encode_sum,
 )
+from quorate.analyses.prove.parameterized.extrema import extremum, first_element, has_no_element
 from quorate.analyses.prove.parameterized.fifo_channels import find_queues, queued_messages
 from quorate.analyses.prove.parameterized.instantiation_hints import for_all_offsets
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
-from quorate.analyses.prove.parameterized.unordered_comprehensions import UnorderedList
+from quorate.analyses.prove.parameterized.unordered_comprehensions import (
+    POSITION_ORDER,
+    IterationOrder,
+    UnorderedList,
+    collection_order,
+    nested_order,
+)
 from quorate.analyses.prove.parameterized.values import (
     SymbolicSeq,
     TaggedRecord,
@@ -71,6 +78,8 @@ class ParameterizedEvaluator(SymbolicExecutor):
         super().__init__(system, states)
         self.theory, self.params = theory, theory.params
         self.loop_depth = 0  # The number of quantified loops around the current IR node.
+        self._orders: dict[int, IterationOrder] = {}
+        """The order of each loop domain when it was last evaluated, by the domain's `id`."""
 
     def fail_if(self, condition: BoolTerm, site: int) -> None:
         if condition is not False:
@@ -146,6 +155,11 @@ class ParameterizedEvaluator(SymbolicExecutor):
         if isinstance(node.container.type, MapType):
             require_bounded_keys(node.container.type)
             return container(index)
+        if isinstance(container, UnorderedList) and isinstance(index, int) and index == 0:
+            self.fail_if(has_no_element(container.shapes), node.site)
+            if not container.shapes:
+                return self.theory.encoding(node.type).unknown(f"nothing at {node.site}")
+            return first_element(self.theory, container)
         return container.at(self.checked_index(container, index, original_type(node.index), node.site))
 
     def checked_index(self, sequence: SymbolicSeq, index: Any, kind: Type, site: int) -> Any:
@@ -359,13 +373,17 @@ class ParameterizedEvaluator(SymbolicExecutor):
             case ir.AllOf(kind):
                 if not _is_enumerable(self.theory, kind):
                     raise CannotEncode(f"unsupported loop over all values of {kind.describe()}")
+                self._orders[id(domain)] = collection_order(kind, kind)
                 yield from ((v, c, x, 1) for v, c, x in self.theory.encoding(kind).shapes())
             case ir.Range(_, start, stop):
                 number = fresh_var("turn", z3.IntSort())
                 first, last = self.storable(start), self.storable(stop)
+                self._orders[id(domain)] = POSITION_ORDER
                 yield [number], and_(not_(int_lt(number, first)), int_lt(number, last)), number, 1
             case ir.Elements(_, container, option):
-                yield from self._item_shapes(container.type, self.evaluate(container), option)
+                items = self.evaluate(container)
+                self._orders[id(domain)] = _element_order(domain, items)
+                yield from self._item_shapes(container.type, items, option)
             case _:
                 assert_never(domain)
 
@@ -470,7 +488,12 @@ class ParameterizedEvaluator(SymbolicExecutor):
         return SymbolicSeq(ite(int_lt(length, 0), 0, length), element_at)
 
     def _unordered_list(self, node: ir.Fold) -> UnorderedList:
-        return UnorderedList(tuple((v, c, self.storable(node.element), n) for v, c, n in self.iterations(node.loops)))
+        shapes = []
+        orders = []
+        for variables, guard, copies in self.iterations(node.loops):
+            orders += [self._orders[id(loop.domain)] for loop in node.loops]
+            shapes.append((variables, guard, self.storable(node.element), copies))
+        return UnorderedList(tuple(shapes), nested_order(orders, shapes))
 
     def _sum(self, node: ir.Fold) -> Value:
         groups: list[CountGroup] = []
@@ -499,24 +522,17 @@ class ParameterizedEvaluator(SymbolicExecutor):
         return lookup
 
     def _min_or_max(self, node: ir.Fold) -> Any:
-        """Encode `min()` or `max()` as a Skolem term over the enclosing bound variables. The term is well defined
-        because every real collection is finite."""
-        best, is_min = fresh_var("best", z3.IntSort()), node.kind == "min"
-        attained, nonempty, bounds = [], [], []
         is_optional = isinstance(node.type, OptionType)  # The default may be None.
+        numbers = []
         for variables, guard, _ in self.iterations(node.loops):
-            value = self.storable(node.element).value if is_optional else self.storable(node.element)
-            is_better = int_lt(value, best) if is_min else int_lt(best, value)
-            attained.append(exists(variables, and_(guard, equal_terms(best, value))))
-            nonempty.append(exists(variables, guard))
-            bounds.append(for_all(variables, implies(guard, not_(is_better))))
-        is_empty = not_(or_(*nonempty))
+            value = self.storable(node.element)
+            numbers.append((variables, guard, value.value if is_optional else value))
+        is_empty = has_no_element(numbers)
         if node.default is None:
             self.fail_if(is_empty, node.site)
         default = None if node.default is None else self.storable(node.default)
-        attained.append(is_empty if default is None or is_optional else and_(is_empty, equal_terms(best, default)))
-        extreme = self.theory.skolem_term(best, and_(or_(*attained), *bounds))
-        return ite(is_empty, default, Maybe(True, extreme)) if is_optional else extreme
+        best = extremum(self.theory, numbers, None if is_optional else default, is_min=node.kind == "min")
+        return ite(is_empty, default, Maybe(True, best)) if is_optional else best
 
 
 def require_bounded_keys(kind: MapType) -> None:
@@ -528,6 +544,15 @@ def require_bounded_keys(kind: MapType) -> None:
 def original_type(node: ir.Expr) -> Type:
     """Return the type that an index had before the compiler widened it."""
     return original_type(node.value) if isinstance(node, ir.Convert) else node.type
+
+
+def _element_order(domain: ir.Elements, items: Value) -> IterationOrder:
+    """Return the order of a loop over `items`, the value of the domain's container."""
+    if isinstance(items, UnorderedList):
+        return items.order
+    if isinstance(items, SymbolicSeq):
+        return POSITION_ORDER
+    return collection_order(domain.container.type, domain.type)
 
 
 def _is_count_like(value: Any) -> bool:

@@ -2,28 +2,61 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, NoReturn
 
 from quorate.analyses.prove.parameterized.background_axioms import AxiomStore
 from quorate.analyses.prove.parameterized.values import Value, fresh_copies, substitute
+from quorate.language.types import BagType, BoolType, EnumType, IntType, NodeType, Type
 from quorate.smt.terms import BoolTerm, IntTerm
 from quorate.smt.values import CannotEncode
 
 UNORDERED_LIST_ERROR = (
     "a list comprehension with a filter, with several loops or over an unordered collection supports only iteration, "
-    "`len`, `in` and `count`; use a set comprehension, or a generator inside all(), any(), sum(), min() or max()"
+    "`len`, `in`, `count`, `min`, `max` and the index 0; use a set comprehension"
 )
 ElementShape = tuple[list[Any], BoolTerm, Value, IntTerm]
 """Elements of one shape: their bound variables, guard, value and multiplicity."""
 
 
 @dataclass(frozen=True)
+class IterationOrder:
+    """The order in which a loop visits its element shapes and the values of their bound variables.
+
+    Orders with equal `name` are equal. `is_encoded` means that the order is the one of the encoding: shape by shape,
+    and within a shape by ascending integer variables, compared lexicographically.
+    """
+
+    name: str
+    is_encoded: bool
+
+
+POSITION_ORDER = IterationOrder("position", is_encoded=True)
+"""The order of a range or a sequence."""
+
+
+def collection_order(collection: Type, element: Type) -> IterationOrder:
+    """Return the order of a loop over the `element` values in a set, bag or network, or over all values of a type."""
+    is_ordered = isinstance(element, IntType | BoolType | EnumType)
+    is_ordered |= isinstance(element, NodeType) and not element.symmetric
+    return IterationOrder(f"{element!r} in {collection!r}", is_ordered and not isinstance(collection, BagType))
+
+
+def nested_order(orders: Sequence[IterationOrder], shapes: Sequence[ElementShape]) -> IterationOrder:
+    """Return the order of nested loops with the given `orders`, whose iterations have the given `shapes`."""
+    # The shapes of an inner loop alternate as an outer loop's variable advances.
+    may_interleave = len(shapes) > 1 and any(variables for variables, *_ in shapes)
+    is_encoded = all(order.is_encoded for order in orders) and not may_interleave
+    return IterationOrder(", ".join(order.name for order in orders), is_encoded)
+
+
+@dataclass(frozen=True)
 class UnorderedList:
-    """A list encoded as a multiset. Operations that depend on positions raise CannotEncode."""
+    """A list encoded as a multiset. `order` determines its first element; other positions raise CannotEncode."""
 
     shapes: tuple[ElementShape, ...]
+    order: IterationOrder
 
     def elements(self, axioms: AxiomStore) -> Iterator[ElementShape]:
         """Yield the element shapes over fresh variables, so that nested loops over one list are independent."""

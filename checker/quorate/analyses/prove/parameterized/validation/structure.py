@@ -40,7 +40,8 @@ class FiniteStructure(FormulaEvaluator):
         self.world, self.converter = world, TermConverter()
         self.tables: dict[str, dict[tuple[Any, ...], Any]] = {}
         self.guesses: dict[str, bool] = {}
-        """The guessed truth values of conditions that the encoder abstracts away. A missing one defaults to True."""
+        """The guessed truth values of conditions that the encoder abstracts away, and of whether a choice term takes a
+        given value. A missing one defaults to True."""
         self._defaults: dict[str, TermNode] = {}
         self._sparse: set[str] = set()
         self._contents: dict[Type, ValueView] = {}
@@ -117,15 +118,13 @@ class FiniteStructure(FormulaEvaluator):
                     (total.is_count, *map(self.converter.register_sort, total.sorts)),
                     convert(total.summand(*bound), bound),
                 )
-        for claim, function in world.skolem_definitions():
-            if function.name() not in defs:
-                sorts = [function.range(), *map(function.domain, range(function.arity()))]
-                value, *args = canonical_vars([fresh_var("part", sort) for sort in sorts])
-                defs[function.name()] = (
-                    "described",
-                    self.converter.register_sort(sorts[0]),
-                    convert(claim, [*args, value]),
-                )
+        for meaning, definitions in (("described", world.skolem_definitions()), ("chosen", world.choice_definitions())):
+            for claim, function in definitions:
+                if function.name() not in defs:
+                    sorts = [function.range(), *map(function.domain, range(function.arity()))]
+                    value, *args = canonical_vars([fresh_var("part", sort) for sort in sorts])
+                    sort = self.converter.register_sort(sorts[0])
+                    defs[function.name()] = meaning, sort, convert(claim, [*args, value])
         for node, min_size, member, is_quorum in world.quorums():
             if member.name() not in defs:
                 defs[member.name()] = "member", (member.domain(0).name(), node), convert(min_size)
@@ -140,7 +139,7 @@ class FiniteStructure(FormulaEvaluator):
         return name in self.tables
 
     def each_truth_assignment(self) -> Iterator[None]:
-        """Run the caller's loop body once per truth assignment to the Booleans that replace unencodable conditions."""
+        """Run the caller's loop body once per truth assignment to the `guesses` that the body reads."""
         pending = [dict[str, bool]()]
         for _ in range(MAX_GUESSES):
             fixed = pending.pop()
@@ -161,7 +160,7 @@ class FiniteStructure(FormulaEvaluator):
         if name in self._definitions:
             key = name, arguments
             if key not in self.memo:
-                self.memo[key] = self._evaluate_definition(*self._definitions[name], arguments)
+                self.memo[key] = self._evaluate_definition(name, arguments)
             return self.memo[key]
         if name.startswith(CONTENTS_PREFIX) and arguments and arguments[0] is UNSEEN:
             raise SampleUndecided
@@ -181,7 +180,8 @@ class FiniteStructure(FormulaEvaluator):
         # The value is unspecified, like the content of an absent option, so any value must work.
         return 0 if self.converter.ranges[name] == "Int" else next(iter(self.domain(self.converter.ranges[name])[0]))
 
-    def _evaluate_definition(self, meaning: str, data: Any, body: TermNode, arguments: tuple[Any, ...]) -> Any:
+    def _evaluate_definition(self, name: str, arguments: tuple[Any, ...]) -> Any:
+        meaning, data, body = self._definitions[name]
         match meaning:
             case "member":
                 return arguments[1] in arguments[0]
@@ -198,7 +198,17 @@ class FiniteStructure(FormulaEvaluator):
             case "described":
                 members = list(self._collections.get(data, ()))
                 return next((member for member in members if self.evaluate(body, (*arguments, member))), UNSEEN)
+            case "chosen":
+                options = [env[-1] for env in self.solutions((data,), body, True, arguments)]
+                return self._guess_choice(f"{name} {arguments}", options or list(self.domain(data)[0])[:1] or [UNSEEN])
         raise NotImplementedError(meaning)
+
+    def _guess_choice(self, label: str, options: list[Any]) -> Any:
+        """Return one of `options`, in such a way that `each_truth_assignment` tries them all."""
+        for position, option in enumerate(options[:-1]):
+            if self.guesses.setdefault(f"{label} {position}", True):
+                return option
+        return options[-1]
 
     def support(self, name: str) -> Collection[tuple[Any, ...]] | None:
         if name not in self._sparse or name.startswith(CONTENTS_PREFIX):

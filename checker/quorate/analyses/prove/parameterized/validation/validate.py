@@ -335,13 +335,19 @@ class EncodingValidator:
             evaluator.evaluate(solver.system.properties[goal].condition)
             return [structure.converter.convert(condition) for _, condition in evaluator.faults]
 
-        with self._count_comparison(f"property {prop.name}"):
+        def agrees() -> bool:
             encoded = structure.evaluate(self._cached((goal, action), encode))
+            if encoded == native:
+                return True
             # The formula is false if any element of a comprehension fails, even one that Python does not reach.
-            if encoded != native and (
-                encoded or not any(map(structure.evaluate, self._cached((goal, action, 0), encode_faults)))
-            ):
-                self._raise_mismatch(f"{prop.name} is {native}, but its encoding is {encoded}", new)
+            return not encoded and any(map(structure.evaluate, self._cached((goal, action, 0), encode_faults)))
+
+        with self._count_comparison(f"property {prop.name}"):
+            if agrees():
+                return
+            # The encoding may leave open which element wins a tie, and Python's choice need only be among them.
+            if not self.world.choice_definitions() or not any(agrees() for _ in structure.each_truth_assignment()):
+                self._raise_mismatch(f"{prop.name} is {native}, but its encoding is {not native}", new)
 
     def _check_axioms(self, state: State) -> None:
         """Check the axioms whose symbols are all interpreted in the current sample."""

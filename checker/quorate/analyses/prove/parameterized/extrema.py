@@ -1,0 +1,76 @@
+"""Minima and maxima of unbounded collections, and the first element of a filtered list.
+
+The compiler lowers `min(items, key=f)` to the smallest key, the list of the items that have it, and that list's first
+element. All of these are Skolem terms over the enclosing bound variables. They exist because every real collection is
+finite.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import z3
+
+from quorate.analyses.prove.parameterized.background_axioms import AxiomStore
+from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder, UnorderedList
+from quorate.analyses.prove.parameterized.values import Value, equal_terms, exists, for_all, fresh_var, ite, substitute
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_
+
+NumberShape = tuple[list[Any], BoolTerm, IntTerm]
+"""Integers of one shape: their bound variables, guard and value."""
+
+
+def extremum(axioms: AxiomStore, numbers: Sequence[NumberShape], default: IntTerm | None, *, is_min: bool) -> IntTerm:
+    """Return the smallest or largest of `numbers`. If there are none, return `default`, or an unspecified integer."""
+    best = fresh_var("best", z3.IntSort())
+    attained = []
+    bounds = []
+    for variables, guard, value in numbers:
+        is_better = int_lt(value, best) if is_min else int_lt(best, value)
+        attained.append(exists(variables, and_(guard, equal_terms(best, value))))
+        bounds.append(for_all(variables, implies(guard, not_(is_better))))
+    is_empty = has_no_element(numbers)
+    attained.append(is_empty if default is None else and_(is_empty, equal_terms(best, default)))
+    return axioms.skolem_term(best, and_(or_(*attained), *bounds))
+
+
+def has_no_element(shapes: Sequence[tuple[list[Any], BoolTerm, *tuple[Any, ...]]]) -> BoolTerm:
+    """Encode that no values of any shape's bound variables satisfy its guard."""
+    return not_(or_(*(exists(variables, guard) for variables, guard, *_ in shapes)))
+
+
+def first_element(axioms: AxiomStore, items: UnorderedList) -> Value:
+    """Return the first element of a list, or an unspecified value if the list is empty.
+
+    The result is exact if the list's order is encoded. Otherwise the solver knows only that it is some element, and
+    that lists with the same order and the same filter agree on it. A proof then holds for every way to break a tie.
+    """
+    shapes = list(items.elements(axioms))
+    order = items.order
+    firsts = [_first_of_shape(axioms, variables, guard, item, order) for variables, guard, item, _ in shapes]
+    comes_first = [exists(variables, guard) for variables, guard, _, _ in shapes]
+    if len(shapes) > 1 and not order.is_encoded:
+        position = fresh_var("shape", z3.IntSort())
+        is_occupied = or_(*(and_(position == number, occupied) for number, occupied in enumerate(comes_first)))
+        chosen = axioms.choice_term(position, is_occupied, f"{order.name}: shape of {len(shapes)}")
+        comes_first = [chosen == number for number in range(len(shapes))]
+    result = firsts[-1]
+    for number in reversed(range(len(shapes) - 1)):
+        result = ite(comes_first[number], firsts[number], result)
+    return result
+
+
+def _first_of_shape(
+    axioms: AxiomStore, variables: list[Any], guard: BoolTerm, item: Value, order: IterationOrder
+) -> Value:
+    """Return `item` at the first values of `variables` that satisfy `guard`, which are chosen from left to right."""
+    for position, variable in enumerate(variables):
+        later = variables[position + 1 :]
+        if order.is_encoded:
+            chosen = extremum(axioms, [([variable, *later], guard, variable)], None, is_min=True)
+        else:
+            chosen = axioms.choice_term(variable, exists(later, guard), f"{order.name}: variable {position}")
+        guard = substitute(guard, [(variable, chosen)])
+        item = substitute(item, [(variable, chosen)])
+    return item
