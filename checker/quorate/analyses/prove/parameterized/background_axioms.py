@@ -35,6 +35,7 @@ class AxiomStore:
         """The nested map, set and long sequence types that are encoded as uninterpreted sorts, by sort name."""
         self._symbol_cache: dict[int, FormulaSymbols] = {}
         self._declared_names: set[str] = set()
+        self._formula_by_name: dict[str, Any] = {}
 
     def symbols_of(self, formula: BoolTerm) -> FormulaSymbols:
         """Return the symbols of a formula. The result is cached, because a formula occurs in many queries."""
@@ -46,6 +47,15 @@ class AxiomStore:
 
     def symbol_names(self, formulas: Iterable[BoolTerm]) -> set[str]:
         return set().union(*(self.symbols_of(formula).names for formula in formulas))
+
+    def unique_name(self, name: str, definition: Any) -> str:
+        """Return `name`, a digest of the text of `definition`, with primes added if it already names another formula.
+
+        Different formulas can have the same text, because free and bound variables are both named by position.
+        """
+        while not self._formula_by_name.setdefault(name, definition).eq(definition):
+            name += "'"
+        return name
 
     # -- axioms
 
@@ -73,7 +83,7 @@ class AxiomStore:
         term depends on the claim's other free variables, and a solution must exist for all their values."""
         free, canonical = _canonical_claim(value, claim)
         if canonical.get_id() not in self._skolem_functions:
-            name = f"number {hashlib.sha256(canonical.sexpr().encode()).hexdigest()}"
+            name = self.unique_name(f"number {hashlib.sha256(canonical.sexpr().encode()).hexdigest()}", canonical)
             function = z3.Function(name, *(var.sort() for var in free), value.sort())
             # Keep the formula alive, so that z3 does not reuse its id.
             self._skolem_functions[canonical.get_id()] = canonical, function
@@ -94,7 +104,8 @@ class AxiomStore:
         key = canonical.get_id(), rule
         if key not in self._choice_functions:
             digest = hashlib.sha256(f"{rule} {canonical.sexpr()}".encode()).hexdigest()
-            function = z3.Function(f"choice {digest}", *(var.sort() for var in free), value.sort())
+            name = self.unique_name(f"choice {digest}", canonical)
+            function = z3.Function(name, *(var.sort() for var in free), value.sort())
             self._choice_functions[key] = canonical, function
             is_satisfied = z3.substitute(to_z3_bool(condition), (value, function(*free)))
             self.add_axiom(for_all(free, implies(exists([value], condition), is_satisfied)), function)

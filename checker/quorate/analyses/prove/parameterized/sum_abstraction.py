@@ -73,7 +73,7 @@ class SumAbstraction:
         canonical = z3.substitute(summand, *zip(variables, canonical_vars(variables), strict=True))
         sorts = tuple(var.sort() for var in variables)
         key = f"{sorts} {canonical.sexpr()}"
-        name = f"total {hashlib.sha256(key.encode()).hexdigest()[:16]}"
+        name = self.theory.unique_name(f"total {hashlib.sha256(key.encode()).hexdigest()[:16]}", canonical)
         if name not in self.by_name:
             total = AbstractSum(
                 z3.Int(name), sorts, lambda *terms: z3.substitute(summand, *zip(variables, terms, strict=True)),
