@@ -1,12 +1,12 @@
 """Loop summarization: a `for` loop that updates the state is encoded as all its iterations in parallel.
 
 This is exact if the iterations access disjoint locations, as in `self.known[k] = ...` for each k, or if they only add
-to a set.
+to a set. They may read that set's messages of other types, as a leader does that answers each promise.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -23,7 +23,7 @@ from quorate.analyses.prove.parameterized.values import (
 )
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
-from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType, Type
+from quorate.language.types import BagType, MapType, MessageType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.smt.terms import or_
 from quorate.smt.values import CannotEncode, Maybe
 
@@ -95,6 +95,37 @@ def state_reads(root: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
             stack += keys
         else:
             stack += child_nodes(node)
+
+
+def reads_added_messages(body: Any, variable: int, writes: Sequence[StateWrite]) -> bool:
+    """Return False if `writes` add only messages of types that `body` does not read from the set `variable`."""
+    added = set()
+    for write in writes:
+        match write.keys:
+            case (TaggedRecord(tag),):
+                added.add(tag)
+            case _:
+                return True
+    stack = [body]
+    while stack:
+        match node := stack.pop():
+            case ir.Elements(_, ir.Variable(index=index), int(tag)) if index == variable and tag not in added:
+                pass
+            case ir.Operate(
+                _,
+                "contains",
+                (ir.Variable(index=index), ir.Convert(UnionType() as union, message)),
+            ) if index == variable and _is_other_message(union, message.type, added):
+                stack.append(message)
+            case ir.Variable(index=index) if index == variable:
+                return True
+            case _:
+                stack += child_nodes(node)
+    return False
+
+
+def _is_other_message(union: UnionType, kind: Type, tags: Collection[int]) -> bool:
+    return isinstance(kind, MessageType) and union.variant_index(kind.name) not in tags
 
 
 def is_local_expr(node: ir.Expr) -> bool:

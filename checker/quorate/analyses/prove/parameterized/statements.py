@@ -21,6 +21,7 @@ from quorate.analyses.prove.parameterized.loops import (
     find_key_positions,
     is_local_expr,
     merge_set_adds,
+    reads_added_messages,
     require_order_independence,
     state_reads,
     write_keys,
@@ -180,15 +181,18 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             kind, iterated = self.system.variables[changed][1], self.states[0][changed]
             reads = [keys for variable, keys in all_reads if variable == changed]
             writes = [write for write in written if write.variable == changed]
-            if not reads and all(write.is_set_add for write in writes):
-                self.states[0][changed] = merge_set_adds(variables, kind, before[changed], iterated)
-                continue
-            locations = [*reads, *(write.keys for write in writes)]
+            only_adds = all(write.is_set_add for write in writes)
+            is_independent = only_adds and not (reads and reads_added_messages(node.body, changed, writes))
+            locations = [*(() if is_independent else reads), *(write.keys for write in writes)]
             shared = [set.intersection(*(find_key_positions(keys, var) for keys in locations)) for var in variables]
-            if not all(shared):
+            # What a loop adds often depends on what it reads. z3 handles that better without a quantifier.
+            if is_independent and not (reads and all(shared)):
+                self.states[0][changed] = merge_set_adds(variables, kind, before[changed], iterated)
+            elif all(shared):
+                summary = ParallelLoopSummary(variables, [min(positions, key=str) for positions in shared])
+                self.states[0][changed] = summary.final_value(kind, before[changed], iterated)
+            else:
                 raise CannotEncode("unsupported `for` loop whose iterations read or write the same locations")
-            summary = ParallelLoopSummary(variables, [min(positions, key=str) for positions in shared])
-            self.states[0][changed] = summary.final_value(kind, before[changed], iterated)
 
     def _known_key_prefix(self, keys: Sequence[ir.Expr]) -> tuple[Value, ...]:
         """Evaluate the leading subscripts in `keys` that depend only on locals bound at the start of the iteration."""
