@@ -33,6 +33,7 @@ from quorate_invariants.instances import (
     logs_complete,
     logs_hold_what_is_chosen,
 )
+from quorate_invariants.instances_lemmas import MULTI_PAXOS_LEMMAS
 
 
 class MultiPaxos(Model):
@@ -98,6 +99,7 @@ class MultiPaxos(Model):
         command_taken_over,
         logs_complete,
     ]
+    lemmas = MULTI_PAXOS_LEMMAS
 
     @action(i=Server, b=Ballot)
     def stand(self, i, b):
