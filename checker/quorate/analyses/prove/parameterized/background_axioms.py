@@ -66,7 +66,7 @@ class AxiomStore:
 
     def relevant_axioms(self, formulas: Sequence[BoolTerm], *, include_costly: bool = False) -> list[Any]:
         """Return the axioms about the symbols in `formulas`, transitively. `include_costly` adds the slow, rarely
-        needed ones: domain closure for node types of fixed size, and that all nodes form a quorum."""
+        needed ones: the fixed or minimum size of a node type, and that all nodes form a quorum."""
         names, used, rest = self.symbol_names(formulas), [to_z3_bool(a) for a in self.params.assumptions], self._axioms
         while ready := [(sorted(needs), fact) for needs, fact in rest if needs <= names]:
             rest = [(needs, fact) for needs, fact in rest if not needs <= names]

@@ -15,6 +15,7 @@ from quorate.analyses.prove.parameterized.values import (
     TaggedRecord,
     Value,
     equal_terms,
+    exists,
     for_all,
     fresh_var,
     to_term,
@@ -30,7 +31,8 @@ from quorate.smt.values import CannotEncode, Maybe
 CONTENTS_PREFIX = "in "
 """The name prefix of the functions that give the contents of a nested collection."""
 MAX_ENUMERATED_NODES = 8
-"""The largest fixed node count that gets a domain closure axiom, with one constant per node."""
+"""The largest fixed node count that gets a domain closure axiom, with one constant per node. A larger
+minimum size of a node type is also reduced to this."""
 ValueShape = tuple[list[Any], BoolTerm, Value]
 """A family of values with the same structure: its bound variables, their guard, and the value built from them."""
 ShapeCase = tuple[BoolTerm, str, tuple[Any, ...]]
@@ -162,12 +164,26 @@ class SymmetricNodeEncoding(FirstOrderScalar):
     def sort(self) -> Any:
         name, size = self.kind.describe(), self.kind.size
         sort = z3.DeclareSort(name)
-        if isinstance(size, int) and size <= MAX_ENUMERATED_NODES and name not in self.theory.costly_axioms:
+        if name in self.theory.costly_axioms:
+            return sort
+        if isinstance(size, int) and size <= MAX_ENUMERATED_NODES:
             nodes = [z3.Const(f"node {i}", sort) for i in range(size)]
             any_node = fresh_var("node", sort)
             closure = for_all([any_node], or_(*(any_node == node for node in nodes)))
             self.theory.costly_axioms[name] = z3.And(z3.Distinct(*nodes), closure)
+        elif self._minimum_size > 1:
+            nodes = [fresh_var("node", sort) for _ in range(self._minimum_size)]
+            self.theory.costly_axioms[name] = exists(nodes, z3.Distinct(*nodes))
         return sort
+
+    @functools.cached_property
+    def _minimum_size(self) -> int:
+        """The number of nodes that every instance in the proof's scope has, up to `MAX_ENUMERATED_NODES`."""
+        params = self.theory.params
+        minimum = 1
+        while minimum < MAX_ENUMERATED_NODES and params.is_valid(int_lt(minimum, params.node_count(self.kind))):
+            minimum += 1
+        return minimum
 
     def shapes(self) -> Iterator[ValueShape]:
         for variables, guard, value in super().shapes():
