@@ -21,6 +21,7 @@ from quorate.language.collection_arguments import elements as elements
 from quorate.language.history.declarations import History as History
 from quorate.language.milestones import milestone as milestone
 from quorate.language.model import Model as Model
+from quorate.language.parameter_assumptions import Assume as Assume
 from quorate.language.processes.declarations import process as process
 from quorate.language.properties.base import Property as Property
 from quorate.language.properties.base import constraint as constraint

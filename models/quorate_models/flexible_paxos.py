@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate import Param, violates
+from quorate import Assume, Param, violates
 from quorate_invariants.consensus import agreement
 from quorate_models.paxos import Paxos
 
@@ -24,6 +24,8 @@ class FlexiblePaxos(Paxos):
     acceptors = Param(4, minimum=1, maximum=64, doc="acceptors")
     q1 = Param(3, minimum=1, maximum=64, doc="acceptors that a proposer hears before it proposes: a quorum of phase 1")
     q2 = Param(2, minimum=1, maximum=64, doc="acceptors that must vote for what is chosen: a quorum of phase 2")
+
+    quorums_intersect = Assume(q1 + q2, greater_than=acceptors)
 
     # q1 and q2 are sized for four acceptors.
     more_acceptors = violates(agreement, found_at={"acceptors": 5})

@@ -33,7 +33,7 @@ class ProofScope:
     """The instances of a model that a proof covers.
 
     Each `free` parameter has a range, and every other integer parameter has its `fixed` value. `conditions` are further
-    inequalities on the free parameters, which the model's declarations need and the proof therefore assumes.
+    inequalities on the free parameters, which the model's declarations need or which it states with `Assume`.
     """
 
     free: tuple[ParameterRange, ...] = ()

@@ -15,6 +15,7 @@ from quorate.data.errors import LoadError, ParameterError
 from quorate.data.results import PossibleFailure
 from quorate.data.trace import Trace
 from quorate.language.model import iter_initial_states
+from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full
@@ -59,6 +60,8 @@ def _nearby_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuil
     smaller = [(name, values[name] - 1) for name in sizes if values[name] > (declared[name].minimum or 1)]
     larger = [(name, values[name] + extra) for extra in range(2, MAX_INCREASE + 1) for name in sizes]
     for name, value in (*smaller, *increment_parameters(declared, values).items(), *larger):
+        if not satisfies_assumptions(model, {name: value}):
+            continue
         try:
             candidate = build.with_parameters({name: value})
             next(iter_initial_states(candidate.model), None)

@@ -18,6 +18,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
+from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.types import IntType, NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.expander import Expander
@@ -136,7 +137,9 @@ def _size_parameters(build: ModelBuild) -> dict[str, Any]:
 
 
 def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None:
-    """Return the build with other size parameters, or None if it fails to load or has no initial state."""
+    """Return the build with other size parameters, or None if a proof does not cover it or it has no initial state."""
+    if not satisfies_assumptions(build.model, sizes):
+        return None
     try:
         instance = build.with_parameters(sizes)
         instance.system(())

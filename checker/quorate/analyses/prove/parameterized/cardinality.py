@@ -114,8 +114,14 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
 def _needs_arithmetic(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
     """Return True if the threshold `k` is unrelated to the number of nodes, and so cannot be a quorum size. Possible
     quorum sizes use quorum axioms instead, which z3 handles better than arithmetic."""
-    size = theory.params.node_count(node)
-    return not find_symbols(k).keys() & find_symbols(size).keys() and not theory.params.is_valid(int_lt(size, k + k))
+    params = theory.params
+    size = params.node_count(node)
+    size_symbols = find_symbols(size).keys()
+    if find_symbols(k).keys() & size_symbols:
+        return False
+    # An assumption such as `q1 + q2 > nodes` makes both of its summands quorum sizes.
+    partners = [other for other in params.assumed_terms() if not find_symbols(other).keys() & size_symbols]
+    return not any(params.is_valid(int_lt(size, k + other)) for other in (k, *partners))
 
 
 def _as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | None, Callable[[Any], BoolTerm]]:

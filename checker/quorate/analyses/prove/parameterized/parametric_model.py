@@ -21,6 +21,7 @@ from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Declaration, Int, Node, RecordConstant, Resolver
 from quorate.language.model import Model, declared_parameters
 from quorate.language.networks import Network, _fifo_type
+from quorate.language.parameter_assumptions import active_assumptions
 from quorate.language.params import (
     BinaryExpression,
     Constant,
@@ -94,11 +95,18 @@ class ParametricNodeType(NodeType):
 
 @dataclass(frozen=True)
 class LoadCondition:
-    """A condition `smaller <= larger` on the free parameters, without which the `declaration` is invalid."""
+    """A condition `smaller <= larger` on the free parameters, without which the `declaration` is invalid.
+
+    If the declaration is an `Assume`, `assumption` is the condition as the model spells it.
+    """
 
     smaller: int | Expression
     larger: int | Expression
     declaration: str
+    assumption: str | None = None
+
+    def __str__(self) -> str:
+        return self.assumption or f"{self.smaller} <= {self.larger}"
 
 
 class _FixedValues(dict[str, Constant]):
@@ -133,8 +141,8 @@ class ParametricResolver(Resolver):
             self.require(self.minimum(name), param)
             self.require(param, WIDE_INT.hi)
 
-    def require(self, smaller: int | Expression, larger: int | Expression) -> None:
-        """Record that the model loads only if `smaller <= larger`.
+    def require(self, smaller: int | Expression, larger: int | Expression, assumption: str | None = None) -> None:
+        """Record that the model loads only if `smaller <= larger`, or that it declares this as the `assumption`.
 
         The solver knows nothing else about the parameters, and a proof's scope is derived from the same list.
         """
@@ -142,7 +150,7 @@ class ParametricResolver(Resolver):
             if (problem := self.why_undefined(side)) is not None:
                 raise ParameterError(problem)
         if self.is_symbolic(smaller) or self.is_symbolic(larger):
-            self.conditions.append(LoadCondition(smaller, larger, self.declaration))
+            self.conditions.append(LoadCondition(smaller, larger, self.declaration, assumption))
 
     # -- constants
 
@@ -335,7 +343,7 @@ def parameterize_build(build: ModelBuild, names: tuple[str, ...]) -> tuple[Model
 
 
 def _resolve_declarations(model: Model, resolver: ParametricResolver) -> Iterator[Diagnostic]:
-    """Resolve each declared type, variable and action argument. Yield a diagnostic for each that is unsupported."""
+    """Resolve each type, variable, action argument and assumption. Yield a diagnostic for each that is unsupported."""
     by_name = {name: [declared] for name, declared in model._declared.items()}
     for name, action in model._declarations(ActionDeclaration).items():
         by_name[name] = list(action.arguments.values())
@@ -348,6 +356,12 @@ def _resolve_declarations(model: Model, resolver: ParametricResolver) -> Iterato
                     raise ParameterError(f"proofs do not support {version.noun_phrase()}; use `quorate check`")
                 if name in model.variables:
                     resolver.require_fit(kind, declared.init)
+        except ParameterError as error:
+            yield declaration_diagnostic(model, name, str(error))
+    for name, assumption in active_assumptions(model).items():
+        resolver.declaration = name
+        try:
+            resolver.require(assumption._smaller, assumption._larger, str(assumption))
         except ParameterError as error:
             yield declaration_diagnostic(model, name, str(error))
 

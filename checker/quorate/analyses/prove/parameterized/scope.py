@@ -65,7 +65,7 @@ class _ScopeFinder:
         ranges = tuple(map(self._range_of, self.free))
         premises = [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
         premises += [self._in_range(entry.name, entry.minimum, entry.maximum) for entry in ranges]
-        remaining = [f"{c.smaller} <= {c.larger}" for c in self.conditions if not self._follows(c, premises)]
+        remaining = [str(c) for c in self.conditions if not self._follows(c, premises)]
         fixed = tuple((name, value) for name, value in self.instance.fixed if name not in self.free)
         return ProofScope(ranges, fixed, tuple(dict.fromkeys(remaining)))
 

@@ -11,6 +11,7 @@ from typing import Any
 
 import z3
 
+from quorate.analyses.prove.assumptions import parameter_names
 from quorate.analyses.prove.parameterized.parametric_model import (
     OPERATOR_BY_FUNCTION,
     LoadCondition,
@@ -76,6 +77,12 @@ class SymbolicParameters:
 
     def node_count(self, kind: NodeType) -> IntTerm:
         return self.term(kind.size)
+
+    def assumed_terms(self) -> list[IntTerm]:
+        """Return the term of each parameter that occurs in an `Assume`."""
+        assumed = [condition for condition in self.resolver.conditions if condition.assumption is not None]
+        names = dict.fromkeys(parameter_names([(condition.smaller, condition.larger) for condition in assumed]))
+        return [self.symbols[name] if name in self.symbols else self.resolver.values[name] for name in names]
 
     def is_subrange(self, target: IntType, source: Type) -> bool:
         """Return True if every integer of `source` is in `target`, for all values of the parameters."""

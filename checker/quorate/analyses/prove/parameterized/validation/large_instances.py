@@ -16,6 +16,7 @@ from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import ParameterError
 from quorate.language.declarations import Resolver
 from quorate.language.model import Model
+from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.params import BinaryExpression, NodeCount, capacity_scale
 from quorate.language.types import (
     BagType,
@@ -103,7 +104,9 @@ class _UnlimitedResolver(Resolver):
 
 
 def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
-    """Return the model at these parameter values, or None if a declaration is invalid there."""
+    """Return the model at these parameter values, or None if a declaration is invalid or an assumption false there."""
+    if not satisfies_assumptions(model, values):
+        return None
     in_use = {**model.parameters_in_use, **values}
     resolver = _UnlimitedResolver(in_use, capacity_scale(model._node_counts(), in_use))
     instance = copy.copy(model)

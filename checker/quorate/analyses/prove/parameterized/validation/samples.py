@@ -16,6 +16,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.language.declarations import Node
 from quorate.language.model import Model
+from quorate.language.parameter_assumptions import assumed_parameters, satisfies_assumptions
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType, Type
 from quorate.language.types.sampling import sample_value
@@ -57,14 +58,20 @@ def instance_of_size(model: Model, free: Sequence[str], size: int, random: Rando
     declared = {**model.parameters(), **model._node_counts()}
     counts = {name for kind in model._declared.values() if isinstance(kind, Node) for name in parameter_names(kind.n)}
     scalable = [name for name in free if name in counts] or list(free)
+    assumed = assumed_parameters(model)
     for attempt in range(6):
         scaled, values = random.choice(scalable) if scalable else None, dict(model.parameters_in_use)
         for name in free:
             low = declared[name].minimum or 0
             if name == scaled:
                 values[name] = max(low, min(size, declared[name].maximum or size))
+            elif name in assumed:
+                # A quorum size must be able to grow with the number of nodes.
+                values[name] = max(low, random.randint(0, size))
             elif attempt < 5:
                 values[name] = max(low, random.randint(1, 3) if name in counts else low + random.randint(0, 2))
+        if not satisfies_assumptions(model, values):
+            continue
         try:
             instance = type(model)(**values)
             next(instance.initial_transitions(random))
