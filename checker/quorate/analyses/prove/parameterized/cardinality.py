@@ -94,9 +94,11 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
         )
     if is_valid(int_lt(threshold, 1)):
         return True
+    node, predicate = _as_node_count(theory, count)
+    if node is not None and _is_assumed_quorum(theory, node, threshold):
+        return theory.exists_quorum(node, threshold, predicate)
     if is_valid(equal_terms(threshold, 1)):
         return or_(*(exists(variables, and_(guard, int_lt(0, weight))) for variables, guard, weight in count.groups))
-    node, predicate = _as_node_count(theory, count)
     if node is not None:
         size = theory.params.node_count(node)
         if is_valid(int_lt(size, threshold)):
@@ -114,14 +116,18 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
 def _needs_arithmetic(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
     """Return True if the threshold `k` is unrelated to the number of nodes, and so cannot be a quorum size. Possible
     quorum sizes use quorum axioms instead, which z3 handles better than arithmetic."""
+    size = theory.params.node_count(node)
+    return not find_symbols(k).keys() & find_symbols(size).keys() and not theory.params.is_valid(int_lt(size, k + k))
+
+
+def _is_assumed_quorum(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
+    """Return True if an assumption such as `q1 + q2 > nodes` makes `k` nodes intersect a quorum of another size."""
     params = theory.params
     size = params.node_count(node)
-    size_symbols = find_symbols(size).keys()
-    if find_symbols(k).keys() & size_symbols:
-        return False
-    # An assumption such as `q1 + q2 > nodes` makes both of its summands quorum sizes.
-    partners = [other for other in params.assumed_terms() if not find_symbols(other).keys() & size_symbols]
-    return not any(params.is_valid(int_lt(size, k + other)) for other in (k, *partners))
+    assumed = params.assumed_terms()
+    others = [other for other in assumed if not find_symbols(other).keys() & find_symbols(size).keys()]
+    is_assumed = any(params.is_valid(equal_terms(k, term)) for term in others)
+    return is_assumed and any(params.is_valid(int_lt(size, k + other)) for other in others)
 
 
 def _as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | None, Callable[[Any], BoolTerm]]:
