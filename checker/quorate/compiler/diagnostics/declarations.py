@@ -145,7 +145,8 @@ class Counter(Model):
     Entry(
         "Q012",
         "invalid parameter",
-        "The default must be an int, a bool or an Enum member; minimum and maximum must be integers.",
+        "The default must be an int, a bool or an Enum member; minimum and maximum must be integers. "
+        "An `Assume` takes one of `greater_than` and `at_least`, and compares integer parameters.",
         """\
 class Counter(Model):
     mode = Param("fast")
