@@ -112,7 +112,7 @@ def reported_votes_are_latest(m: Any) -> bool:
     )
 
 
-PHASE_1_LEMMAS = [
+_PHASE_1_LEMMAS = [
     one_proposal_per_ballot,
     votes_are_for_proposals,
     promises_are_kept,
@@ -122,7 +122,7 @@ PHASE_1_LEMMAS = [
 """The lemmas that relate a quorum's promises to the commands that lower ballots can choose."""
 
 
-@invariant(uses=["proposed_commands_are_safe", *PHASE_1_LEMMAS])
+@invariant(uses=["proposed_commands_are_safe", *_PHASE_1_LEMMAS])
 def leaders_take_over_choosable_commands(m: Any) -> bool:
     """A leader has proposed each command that a lower ballot can choose, unless its log already has that instance.
 
@@ -141,7 +141,7 @@ def leaders_take_over_choosable_commands(m: Any) -> bool:
     )
 
 
-@invariant(uses=[leaders_take_over_choosable_commands, *PHASE_1_LEMMAS])
+@invariant(uses=[leaders_take_over_choosable_commands, *_PHASE_1_LEMMAS])
 def proposed_commands_are_safe(m: Any) -> bool:
     """If a command is proposed in an instance, no lower ballot has chosen or can choose another one there.
 
@@ -176,21 +176,3 @@ def logged_commands_were_announced(m: Any) -> bool:
     return all(
         m.Chosen(ins=n, cmd=m.log[i][n]) in m.network for i in m.Server for n in m.Instance if m.log[i][n] is not None
     )
-
-
-MULTI_PAXOS_LEMMAS = [
-    ballots_have_one_owner,
-    proposals_follow_phase_1,
-    one_proposal_per_ballot,
-    votes_are_for_proposals,
-    stored_votes_were_proposed,
-    stored_votes_are_latest,
-    promises_are_kept,
-    reported_votes_were_proposed,
-    reported_votes_are_latest,
-    leaders_take_over_choosable_commands,
-    proposed_commands_are_safe,
-    announced_commands_are_chosen,
-    announcements_agree,
-    logged_commands_were_announced,
-]

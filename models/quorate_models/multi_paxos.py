@@ -33,7 +33,22 @@ from quorate_invariants.instances import (
     logs_complete,
     logs_hold_what_is_chosen,
 )
-from quorate_invariants.instances_lemmas import MULTI_PAXOS_LEMMAS
+from quorate_invariants.instances_lemmas import (
+    announced_commands_are_chosen,
+    announcements_agree,
+    ballots_have_one_owner,
+    leaders_take_over_choosable_commands,
+    logged_commands_were_announced,
+    one_proposal_per_ballot,
+    promises_are_kept,
+    proposals_follow_phase_1,
+    proposed_commands_are_safe,
+    reported_votes_are_latest,
+    reported_votes_were_proposed,
+    stored_votes_are_latest,
+    stored_votes_were_proposed,
+    votes_are_for_proposals,
+)
 
 
 class MultiPaxos(Model):
@@ -99,7 +114,22 @@ class MultiPaxos(Model):
         command_taken_over,
         logs_complete,
     ]
-    lemmas = MULTI_PAXOS_LEMMAS
+    lemmas = [
+        ballots_have_one_owner,
+        proposals_follow_phase_1,
+        one_proposal_per_ballot,
+        votes_are_for_proposals,
+        stored_votes_were_proposed,
+        stored_votes_are_latest,
+        promises_are_kept,
+        reported_votes_were_proposed,
+        reported_votes_are_latest,
+        leaders_take_over_choosable_commands,
+        proposed_commands_are_safe,
+        announced_commands_are_chosen,
+        announcements_agree,
+        logged_commands_were_announced,
+    ]
 
     @action(i=Server, b=Ballot)
     def stand(self, i, b):
