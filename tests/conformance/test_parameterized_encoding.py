@@ -24,7 +24,16 @@ SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 randoms = st.randoms(use_true_random=True)
 
 MODELS = ["lock-server", "two-phase-commit", "three-phase-commit", "tombstones", "zab"]
-LARGER = ["raft-election", "gossip-rounds", "paxos", "voting", "membership", "raft-tla"]
+LARGER = [
+    "raft-election",
+    "gossip-rounds",
+    "paxos",
+    "flexible-paxos",
+    "multi-paxos",
+    "voting",
+    "membership",
+    "raft-tla",
+]
 
 
 def validated(model, work):

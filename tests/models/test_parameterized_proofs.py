@@ -20,6 +20,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.verdict import Proved, Violated
 from quorate.language.loading.finder import find_model
 from quorate_invariants.raft import election_safety
+from quorate_models.flexible_paxos import FlexiblePaxos
 from quorate_models.raft_election import RaftElection
 
 PROVED = [
@@ -28,6 +29,8 @@ PROVED = [
     ("gossip", ["versions_monotone", "owner_is_ahead", "implements_anti_entropy"]),
     ("raft-election", ["election_safety"]),
     pytest.param("paxos", ["agreement", "validity"], marks=pytest.mark.full),
+    pytest.param("multi-paxos", ["instances_agree", "logs_agree", "logs_hold_what_is_chosen"], marks=pytest.mark.full),
+    pytest.param("flexible-paxos", ["agreement", "validity"], marks=pytest.mark.full),
     pytest.param("raft-tla", ["election_safety", "log_matching"], marks=pytest.mark.full),
     pytest.param("last-writer-wins", ["converges", "takes_what_is_newer", "holds_the_latest"], marks=pytest.mark.full),
 ]
@@ -70,6 +73,12 @@ def test_proved_properties_also_hold_in_the_smallest_instances(name, properties,
         assert not isinstance(result.verdict, Violated), small
         searched += 1
     assert seed or searched >= 4
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "goal"), [("flexible-paxos", "agreement"), ("multi-paxos", "instances_agree")])
+def test_agreement_is_proved_for_the_paxos_family(name, goal):
+    assert proved(find_model(name), [goal]) == [goal]
 
 
 @pytest.fixture
@@ -186,6 +195,9 @@ class HalfWins(RaftElection):
                 "paxos:IgnoresVotes",
                 "paxos:EarliestVote",
                 "paxos:SharedBallot",
+                "flexible-paxos:QuorumsMiss",
+                "multi-paxos:FillsGapsBlindly",
+                "multi-paxos:CountsStaleVotes",
                 "two-phase-commit:AbortAfterPrepared",
                 "raft-election:ForgetfulVoter",
             )
@@ -196,6 +208,15 @@ class HalfWins(RaftElection):
 def test_a_broken_protocol_is_never_proved(model):
     goal = "election_safety" if model.expected is None else model.expected.property
     assert proved(model, [goal], query_time=3) == []
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("given", [{"q2": 1, "q1": 4}, {"q2": 2}, {"q1": 3}, {"acceptors": 4}], ids=str)
+def test_flexible_paxos_is_proved_with_some_sizes_fixed(given):
+    free = [name for name in numbers(FlexiblePaxos) if name not in given]
+    result = quorate.prove(FlexiblePaxos(**given), unbounded=free, workers=1)
+    assert isinstance(result.verdict, Proved)
+    assert result.scope.is_restricted
 
 
 class Club(Model):

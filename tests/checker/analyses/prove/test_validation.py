@@ -250,16 +250,49 @@ class Leaders(Switches):
         return all(a == b for a in leaders for b in leaders) and len(leaders) <= 1
 
 
-class FirstLeader(Leaders):
+class LastLeader(Leaders):
     def one_leader(self):
         leaders = [n for n in self.N if self.on[n]]
-        return len(leaders) == 0 or self.on[leaders[0]]
+        return len(leaders) == 0 or self.on[leaders[-1]]
 
 
 def test_a_filtered_list_supports_iteration_but_not_indexing():
     assert [goal.name for goal in attempt(Leaders).goals] == ["one_leader"]
-    [refusal] = attempt(FirstLeader).unsupported
+    [refusal] = attempt(LastLeader).unsupported
     assert "use a set comprehension" in refusal.message
+
+
+class Graph(Nodes):
+    edges = Map(Nodes.N, Set(Nodes.N), init=set())
+
+    @action(a=Nodes.N, b=Nodes.N)
+    def link(self, a, b):
+        self.edges[a].add(b)
+
+    @invariant
+    def as_many_sources_as_targets(self):
+        sources = sum(1 for a in self.N if any(b in self.edges[a] for b in self.N))
+        targets = sum(1 for a in self.N if any(a in self.edges[b] for b in self.N))
+        return sources == targets
+
+    @invariant
+    def as_high_a_source_as_a_target(self):
+        source = max((k for k in range(3) if any(self.is_arc(k, j) for j in range(3))), default=0)
+        target = max((k for k in range(3) if any(self.is_arc(j, k) for j in range(3))), default=0)
+        return source == target
+
+    def is_arc(self, start, end):
+        return start == end + 1
+
+
+def test_definitions_that_print_alike_get_different_symbols():
+    """Regression: a symbol was named after the text of its definition, in which a free and a bound variable looked the
+    same. Both counts, or both maxima, were one constant, and z3 proved them equal."""
+    solver = ParameterizedSolver(ModelBuild(Graph), Graph.model_properties(), ["nodes"])
+    solver.hypothesis(0)
+    solver.hypothesis(1)
+    assert len(solver.theory.sums.by_name) == 2
+    assert len({function.name() for _, function in solver.theory.skolem_definitions()}) == 2
 
 
 class Highest(Nodes):
