@@ -92,6 +92,14 @@ class ParameterizedEvaluator(SymbolicExecutor):
 
     # -- statements in helpers that an expression calls
 
+    def exec_block(self, body: tuple[ir.Statement, ...]) -> None:
+        depth = len(self.path)
+        for statement in body:
+            self.exec_statement(statement)
+            if any(condition is False for condition in self.path[depth:]):
+                # Every path has jumped away, as after `if self.flag: return`. The rest need not be encodable.
+                return
+
     def exec_statement(self, node: ir.Statement) -> None:
         match node:
             case ir.Assign(slot, value):
