@@ -7,10 +7,14 @@ variant has disabled the action intentionally.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import itertools
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import read_set, walk_ir
+from quorate.compiler.ir_walk import child_nodes, read_set, walk_ir
 from quorate.language import declarations
 from quorate.language.model import Model
 from quorate.language.params import Expression
@@ -29,9 +33,47 @@ def unsatisfiable_guards(model: Model, action: ir.ActionIR) -> Iterator[ir.Guard
 
 def is_disabled_by_constant(model: Model, action: ir.ActionIR) -> bool:
     """Return whether a constant, such as a parameter, disables an action."""
-    return not any(unsatisfiable_guards(model, action)) and any(
-        static_truth(guard.condition, None) is False for guard in _leading_guards(action.body)
+    if any(unsatisfiable_guards(model, action)):
+        return False
+    conditions = [guard.condition for guard in _leading_guards(action.body)]
+    if any(static_truth(condition, None) is False for condition in conditions):
+        return True
+    values = _single_assignments(action)
+    expanded = [_expand_locals(condition, values) for condition in conditions]
+    return any(
+        static_truth(condition, None) is False and static_truth(condition, _parametric_variables(model)) is None
+        for condition in expanded
     )
+
+
+def _single_assignments(action: ir.ActionIR) -> dict[int, ir.Expr]:
+    """Return, by slot, the value of each local and helper result that only one reachable statement assigns."""
+    assigned: defaultdict[int, list[ir.Expr]] = defaultdict(list)
+    bound = {choice.slot for choice in action.choices}
+    stack: list[Any] = [action.body]
+    while stack:
+        node = stack.pop()
+        if isinstance(node, tuple):
+            stack += itertools.takewhile(lambda part: not isinstance(part, ir.Leave), node)
+            continue
+        if isinstance(node, ir.Assign):
+            assigned[node.slot].append(node.value)
+        if isinstance(node, ir.For | ir.Loop):
+            bound.add(node.slot)
+        stack += child_nodes(node)
+    return {slot: values[0] for slot, values in assigned.items() if len(values) == 1 and slot not in bound}
+
+
+def _expand_locals(condition: ir.Expr, values: Mapping[int, ir.Expr]) -> ir.Expr:
+    """Replace the helper calls and locals among a condition's Boolean operands with the expressions they stand for."""
+    match condition:
+        case ir.Do(result=result):
+            return _expand_locals(result, values)
+        case ir.Local(slot=slot) if slot in values:
+            return _expand_locals(values[slot], values)
+        case ir.Lazy(arguments=arguments) | ir.Operate(operator="not", arguments=arguments):
+            return replace(condition, arguments=tuple(_expand_locals(argument, values) for argument in arguments))
+    return condition
 
 
 class _ParametricBoundFinder(declarations.Resolver):
