@@ -140,6 +140,18 @@ def test_selection_from_an_empty_collection_is_a_possible_failure():
     assert "empty" in {failure.kind for failure in result.assumptions.failures}
 
 
+class TwoRounds(Election):
+    def campaign(self, n, term):
+        for value in (0, term):
+            if self.term[n] != value:
+                self.term[n] = value
+                self.leader = self.newest()
+
+
+def test_an_unrolled_loop_selects_in_each_iteration():
+    assert validate(TwoRounds)["action campaign"]
+
+
 def take_the_last(monkeypatch):
     extremum = extrema.extremum
     monkeypatch.setattr(extrema, "extremum", lambda *arguments, is_min: extremum(*arguments, is_min=not is_min))

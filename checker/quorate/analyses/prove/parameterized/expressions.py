@@ -43,6 +43,7 @@ from quorate.analyses.prove.parameterized.values import (
     variants,
 )
 from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.ops import OPERATORS
 from quorate.language.types import (
@@ -126,7 +127,17 @@ class ParameterizedEvaluator(SymbolicExecutor):
             fields = tuple(self.storable(field) for field in node.fields)
             self.check_capacities(node, fields)
             return fields
+        if isinstance(node, ir.Do):
+            self._forget_filtered_lists(node)
         return super().evaluate(node)
+
+    def _forget_filtered_lists(self, node: ir.Do) -> None:
+        """Drop the filtered lists that an earlier iteration of an unrolled loop left in the block's temporaries. They
+        are dead, and could not be merged with the new values."""
+        lists = {slot for slot, value in self.locals.items() if isinstance(value, UnorderedList)}
+        if lists:
+            for slot in lists & {part.slot for part in walk_ir(node.body) if isinstance(part, ir.Assign)}:
+                del self.locals[slot]
 
     def check_capacities(self, node: ir.Make, fields: Sequence[Value]) -> None:
         """Record that building a record fails if a field exceeds its declared capacity."""
