@@ -29,6 +29,7 @@ from quorate.smt.values import CannotEncode
 UNENCODED_FAULTS = ("capacity", "overflow")
 """Faults that the parameterized encoding omits, because its collections and integers are unbounded."""
 SOLVER_RLIMIT = 2_000_000
+MAX_SOLVED_MESSAGES = 500
 MAX_UNIFORM_RANGE = 40
 """Larger ranges are sampled only near their ends and their middle."""
 
@@ -135,6 +136,11 @@ class InstanceSampler:
             if stutter is not None and attempt >= 5:
                 break
         return stutter
+
+    def is_costly_to_encode(self) -> bool:
+        """Return True if `solve_step` would take seconds, because it unrolls each loop over all possible messages."""
+        networks = (kind for kind in self.model.variables.values() if isinstance(kind, NetworkType))
+        return any(kind.form == "set" and kind.union.cardinality > MAX_SOLVED_MESSAGES for kind in networks)
 
     def solve_step(self, index: int) -> tuple[State, Transition] | None:
         """Find a successful step with z3 and the fixed-size encoding, for an action that no random state enables."""

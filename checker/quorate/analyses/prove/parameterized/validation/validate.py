@@ -89,7 +89,7 @@ def validate_encoding(
             not validator.is_complete()
             and (instance := instance_of_size(model, free, size, validator.random)) is not None
         ):
-            validator.check_uncovered(instance)
+            validator.check_uncovered(instance, is_last_try=size == RETRY_SIZES[-1])
     validator.run_large_rounds(model, BoundaryRandom(seed))
     return validator.counts
 
@@ -165,12 +165,15 @@ class EncodingValidator:
         """Return True if every action and invariant has been compared at least once."""
         return not self._uncovered_actions() and not self._uncovered_invariants()
 
-    def check_uncovered(self, model: Model) -> None:
+    def check_uncovered(self, model: Model, *, is_last_try: bool) -> None:
         """Check the actions and invariants that have not been compared yet."""
         self.model, samples = model, InstanceSampler(model, self.random)
         self.structure.set_instance(model, self._types())
+        may_solve = is_last_try or not samples.is_costly_to_encode()
         for i in self._uncovered_actions():
-            sample = samples.sample_step(self.solver.system.actions[i], RETRY_ATTEMPTS) or samples.solve_step(i)
+            sample = samples.sample_step(self.solver.system.actions[i], RETRY_ATTEMPTS)
+            if sample is None and may_solve:
+                sample = samples.solve_step(i)
             if sample is not None:
                 self._check_step(i, *sample)
         self._check_states(samples, self._uncovered_invariants())
