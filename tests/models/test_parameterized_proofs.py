@@ -76,8 +76,9 @@ def test_proved_properties_also_hold_in_the_smallest_instances(name, properties,
 
 
 @pytest.mark.slow
-def test_multi_paxos_agreement_is_proved_for_any_size():
-    assert proved(find_model("multi-paxos"), ["instances_agree"]) == ["instances_agree"]
+@pytest.mark.parametrize(("name", "goal"), [("flexible-paxos", "agreement"), ("multi-paxos", "instances_agree")])
+def test_agreement_is_proved_for_the_paxos_family(name, goal):
+    assert proved(find_model(name), [goal]) == [goal]
 
 
 @pytest.fixture

@@ -4,17 +4,23 @@ import pytest
 
 import quorate
 from quorate import Assume, Model, Node, Param, Set, action, invariant, require
-from quorate.analyses.prove.parameterized import prover, scalar_encodings
+from quorate.analyses.prove.parameterized import prover, query_solver, scalar_encodings
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError, InternalError
 from quorate.data.proof_scope import ParameterRange
 
 
+@pytest.fixture(autouse=True)
+def small_resource_limit(monkeypatch):
+    """Give up on false claims early. A short `query_time` would also stop true ones on a busy machine."""
+    monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
+
+
 def attempt(model, free):
     return prover.prove_parameterized(
         ModelBuild(model), model.model_properties(), (), free,
-        query_time=1, workers=1, stopped=lambda: False, report=lambda line: None,
+        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
     )  # fmt: skip
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, Param, Seq, action, invariant
-from quorate.analyses.prove.parameterized import expressions, extrema, prover
+from quorate.analyses.prove.parameterized import expressions, extrema, prover, query_solver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder
 from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
@@ -11,10 +11,16 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 
 
+@pytest.fixture(autouse=True)
+def small_resource_limit(monkeypatch):
+    """Give up on false claims early. A short `query_time` would also stop true ones on a busy machine."""
+    monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
+
+
 def attempt(model):
     return prover.prove_parameterized(
         ModelBuild(model), model.model_properties(), (), ["nodes"],
-        query_time=1, workers=1, stopped=lambda: False, report=lambda line: None,
+        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
     )  # fmt: skip
 
 
