@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TypeAlias
 
 from quorate.language.model import Model, declared_parameters
+from quorate.language.parameter_assumptions import satisfies_assumptions
 
 Values: TypeAlias = Mapping[str, int]
 
@@ -52,6 +53,7 @@ def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -
     plan: list[tuple[Strategy, Values]] = []
     for strategy, profile in stages:
         for values in (*(profile | {name: value} for name, value in raised.items()), profile):
-            if (strategy, values) not in plan and not (searched and values in points):
+            is_new = (strategy, values) not in plan and not (searched and values in points)
+            if is_new and satisfies_assumptions(model, values):
                 plan.append((strategy, values))
     return plan

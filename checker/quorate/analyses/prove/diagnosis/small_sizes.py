@@ -17,6 +17,7 @@ from quorate.data.errors import LoadError, ParameterError
 from quorate.data.trace import Trace
 from quorate.host.deadline import Deadline
 from quorate.language.model import declared_parameters
+from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 from quorate.language.properties.base import Property
 from quorate.search.limits import Limits, default_memory_limit
@@ -111,5 +112,7 @@ def _larger_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuil
     if len(raised) > 1:
         choices.append(raised)
     for choice in choices:
+        if not satisfies_assumptions(model, choice):
+            continue
         with suppress(LoadError, ParameterError):
             yield build.with_parameters(choice)
