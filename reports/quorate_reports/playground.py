@@ -102,7 +102,8 @@ class Playground:
         """Return the output of `quorate prove`, with a diagram of the first counterexample to induction."""
 
         def prove(page: RecordingPage, model: Model) -> PlaygroundAnswer:
-            from quorate_reports.commands.prove.command import LEMMA_SECONDS, counterexample_traces, free_parameters
+            from quorate_reports.commands.prove.command import counterexample_traces
+            from quorate_reports.commands.prove.defaults import LEMMA_SECONDS, free_parameters
             from quorate_reports.commands.prove.text import write_proof
 
             numbers = free_parameters(model, ())

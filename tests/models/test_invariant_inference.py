@@ -8,7 +8,7 @@ import pytest
 import quorate
 from quorate.data.verdict import Proved
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.prove.command import free_parameters
+from quorate_reports.commands.prove.defaults import free_parameters
 
 # The maximum number of inferred lemmas in each proof.
 FACTS = {

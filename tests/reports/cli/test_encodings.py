@@ -18,7 +18,7 @@ from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.commands.mutation.survivors import read_survivors
 from quorate_reports.commands.suite.baseline import format_baseline, read_baseline
 from quorate_reports.commands.suite.config import read_suite
-from quorate_reports.commands.suite.runner import BaselineCounts
+from quorate_reports.commands.suite.outcome import BaselineCounts
 from quorate_reports.formats.itf import trace_to_itf_json
 from quorate_reports.formats.trace_file import trace_to_json
 

@@ -39,6 +39,7 @@ from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.prove.assumptions import skipped_property_lines
+from quorate_reports.commands.prove.defaults import free_parameters, prove_with_defaults
 from quorate_reports.commands.prove.lemmas import lemma_search_exit_code, lemma_search_to_data, write_lemma_search
 from quorate_reports.commands.prove.save_lemmas import save_lemmas, validate_save_path
 from quorate_reports.commands.prove.text import write_proof, write_proof_headline
@@ -51,8 +52,6 @@ if TYPE_CHECKING:
     from quorate.language.model import Model
     from quorate.language.properties.base import Property
 
-LEMMA_SECONDS = 20.0
-"""The default work budget for lemma inference."""
 DEFAULT_BMC_DEPTH = 10
 """The default maximum number of states in an execution for bounded model checking."""
 
@@ -181,14 +180,15 @@ class ProveCommand:
 
     def _run_induction(self, instance: Model, reproduce: str) -> int:
         result: ProofResult = self._run_with_progress(
-            quorate.prove,
+            prove_with_defaults,
             instance,
             properties=self.options.invariants or None,
             lemmas=self._selected_lemmas(instance),
             without=self.options.without,
             unbounded=self.unbounded,
-            for_any=self._free_parameters(instance),
-            lemma_time=self._lemma_time_budget(),
+            assignments=self.options.parameters,
+            # New lemmas would mask the effect of --without and --k.
+            infers_lemmas=not self.options.without and self.options.k is None,
             **self.limits,
         )
         files = self._save_traces(counterexample_traces(result), reproduce, type(instance))
@@ -251,12 +251,6 @@ class ProveCommand:
         """Return the parameters to generalize over. Only the induction engine generalizes."""
         return free_parameters(instance, self.options.parameters) if self.mode == "--engine induction" else ()
 
-    def _lemma_time_budget(self) -> float:
-        """Return the seconds for lemma inference: 0 with `--without` or `--k`, since new lemmas would mask them."""
-        if self.options.without or self.options.k is not None:
-            return 0.0
-        return float(self.limits.get("max_time", LEMMA_SECONDS))
-
     def _selected_lemmas(self, instance: Model) -> list[Property] | None:
         """Return the model's lemmas plus those named by `--with`, or None if that option is absent."""
         if not self.options.with_lemmas:
@@ -283,16 +277,6 @@ class ProveCommand:
 
     def _write_json(self, data: dict[str, Any]) -> None:
         self.page.verbatim(json.dumps(data, indent=2))
-
-
-def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ...]:
-    """Return the numeric parameters that no `-p` sets, which a proof generalizes over. A model with an expected
-    violation has none, because its bug shows at specific values."""
-    if instance.expected is not None:
-        return ()
-    given = {text.partition("=")[0].strip() for text in parameters}
-    numeric = [*(name for name, p in instance.parameters().items() if p.choices is None), *instance._node_counts()]
-    return tuple(name for name in numeric if name not in given)
 
 
 def counterexample_traces(result: ProofResult) -> list[Trace]:

@@ -32,7 +32,7 @@ from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder
-from quorate_reports.commands.prove.command import free_parameters
+from quorate_reports.commands.prove.defaults import free_parameters
 from quorate_reports.commands.receipt.format_1 import is_format_1, to_format_1
 from quorate_reports.commands.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
 from quorate_reports.commands.receipt.run_pytest import run_conformance_tests

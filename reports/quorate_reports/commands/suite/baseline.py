@@ -14,7 +14,7 @@ from quorate.data.errors import UsageError
 from quorate.language.generated_steps import is_possible_step, removed_step_label
 from quorate_reports.commands.suite import legacy_config
 from quorate_reports.commands.suite.config import read_toml
-from quorate_reports.commands.suite.runner import BaselineCounts, EntryOutcome
+from quorate_reports.commands.suite.outcome import BaselineCounts, EntryOutcome
 from quorate_reports.text.wording import pluralize
 
 VERSION = 4

@@ -24,8 +24,10 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import require_writable
+from quorate_reports.commands.suite.answer import decide_answer
 from quorate_reports.commands.suite.baseline import format_baseline, read_baseline, with_differences
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
+from quorate_reports.commands.suite.outcome import BaselineCounts, EntryOutcome
 from quorate_reports.commands.suite.progress import SuiteProgressTable
 from quorate_reports.commands.suite.report import (
     SuiteReport,
@@ -35,13 +37,8 @@ from quorate_reports.commands.suite.report import (
     github_annotations,
     report_to_data,
 )
-from quorate_reports.commands.suite.runner import (
-    BaselineCounts,
-    EntryOutcome,
-    expand_sweeps,
-    run_entries,
-    validate_highlights,
-)
+from quorate_reports.commands.suite.runner import expand_sweeps, validate_highlights
+from quorate_reports.commands.suite.scheduler import run_entries
 from quorate_reports.commands.suite.shipped import resolve_suite
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.text.console import WARN, TextPage
@@ -105,13 +102,14 @@ class TestCommand:
             selected = [replace(entry, limits={"max_time": time_limit, **entry.limits}) for entry in selected]
         baselines = {suite.path: self._load_baseline(suite) for suite in suites if suite.protocol is None}
         compared = {} if options.update else baselines
-        outcomes = self._run_checks(selected, compared, min(workers, len(selected)))
+        outcomes = self._run_checks(selected, compared, workers)
         keys = {_entry_key(entry) for entry in entries}
         stale = tuple(check for path, baseline in compared.items() for check in baseline if (path, check) not in keys)
         searched = [_entry_key(outcome.entry) for outcome in outcomes if outcome.counts is not None]
         new = tuple(check for path, check in searched if compared.get(path) and check not in compared[path])
         reproduce = shell_command("test", replace(options, update=False))
-        report = SuiteReport(name, outcomes, stale, new, skipped, time.perf_counter() - start, reproduce)
+        answer = decide_answer(outcomes, has_stale_checks=bool(stale))
+        report = SuiteReport(name, answer, stale, new, skipped, time.perf_counter() - start, reproduce)
         self._write_report(report, suites)
         for suite in suites if options.update else ():
             self._update_baseline(suite, baselines[suite.path], outcomes)

@@ -82,7 +82,19 @@ class SuiteEntry:
             ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._relative_spec
         )
         command += self.limit_options
+        if self.engine == "prove" and not self.infers_lemmas:
+            command += " --k 1"
         return f"{command} --along {shell.quote(self.sequence)}" if self.engine == "sequence" else command
+
+    @property
+    def assignments(self) -> tuple[str, ...]:
+        """The parameters as values of `-p` options."""
+        return tuple(f"{name}={value}" for name, value in self.parameters.items())
+
+    @property
+    def infers_lemmas(self) -> bool:
+        """False for a proof that is expected to be inconclusive, which claims that the declared lemmas are too weak."""
+        return self.verdict != "inconclusive"
 
     def diff_command(self, revision: str) -> str | None:
         """Return the `quorate diff` command against a git `revision`, or None unless this entry runs `check` on a model
@@ -98,7 +110,7 @@ class SuiteEntry:
 
     def _command_line(self, args: list[str], model: str, syntax: shell.Shell | None = None) -> str:
         args = [*args, portable_path(model), *(["--faults", str(self.faults)] if self.faults else [])]
-        args += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
+        args += [part for assignment in self.assignments for part in ("-p", assignment)]
         args += [part for name in self.properties for part in ("--only", name)]
         args += [flag for flag, is_set in (("--deadlock", self.deadlock), ("--reduce", self.reduce)) if is_set]
         return shell.join_command(args, syntax)

@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from quorate.data.results import Progress
-from quorate_reports.commands.suite.runner import EntryOutcome
+from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration, format_rate, pluralize

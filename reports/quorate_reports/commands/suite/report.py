@@ -12,8 +12,10 @@ from quorate.data.errors import Exit
 from quorate.data.reasons.advice import StaleBaselineEntry, describe_note
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
+from quorate_reports.commands.suite.answer import SuiteAnswer
 from quorate_reports.commands.suite.baseline import COUNT_FIELDS
-from quorate_reports.commands.suite.runner import EntryOutcome
+from quorate_reports.commands.suite.lost_proof import explain_lost_proof
+from quorate_reports.commands.suite.outcome import EntryOutcome, outcome_exit_code
 from quorate_reports.formats.github import annotation
 from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
 from quorate_reports.formats.trace_file import trace_to_data
@@ -23,14 +25,14 @@ from quorate_reports.text.wording import format_duration, pluralize
 
 @dataclass(frozen=True)
 class SuiteReport:
-    """The outcomes of a run, in suite order.
+    """The result of a run.
 
     `stale` names checks found only in the baseline, `new` those missing from it, and `left_out` counts skipped big
     checks.
     """
 
     suite: str
-    outcomes: tuple[EntryOutcome, ...]
+    answer: SuiteAnswer
     stale: tuple[str, ...]
     new: tuple[str, ...]
     left_out: int
@@ -38,24 +40,18 @@ class SuiteReport:
     reproduce: str
 
     @property
+    def outcomes(self) -> tuple[EntryOutcome, ...]:
+        return self.answer.outcomes
+
+    @property
     def exit_code(self) -> Exit:
-        """The most severe exit code among the outcomes. A stale baseline entry contributes 10."""
-        codes = {outcome_exit_code(outcome) for outcome in self.outcomes} | ({Exit.VACUOUS} if self.stale else set())
-        return Exit.of_all(codes)
-
-
-def outcome_exit_code(outcome: EntryOutcome) -> Exit:
-    """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
-    if outcome.is_as_expected:
-        return Exit.HOLDS
-    entry, trace = outcome.entry, outcome.counterexample
-    wrong_property = trace is not None and entry.violates not in (None, trace.property or trace.kind)
-    is_unexpected = outcome.problems and (outcome.verdict != entry.verdict or wrong_property)
-    return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
+        return self.answer.exit_code
 
 
 def list_findings(outcome: EntryOutcome) -> tuple[str, ...]:
     """Return a check's unmet expectations, plus its baseline differences unless it has an unexpected counterexample."""
+    if outcome.is_lost_proof:
+        return tuple(explain_lost_proof(outcome))
     notes = () if outcome.upgrade_note is None else (f"note: {outcome.upgrade_note}",)
     if outcome.problems and outcome.counterexample is not None:
         return (*outcome.problems, *notes)

@@ -9,7 +9,7 @@ from typing import TypeAlias
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, Vacuous
-from quorate_reports.commands.suite.runner import EntryOutcome
+from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment

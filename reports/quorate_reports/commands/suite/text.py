@@ -20,8 +20,8 @@ from quorate_reports.cli.git_revisions import last_changed_revision
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.suite.config import Suite, SuiteEntry
+from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, format_summary, list_findings
-from quorate_reports.commands.suite.runner import EntryOutcome
 from quorate_reports.commands.suite.table import write_results, write_variants
 from quorate_reports.formats.trace_file import sanitize_file_name
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage

@@ -13,7 +13,7 @@ import pytest
 from quorate.data.errors import Exit
 from quorate_reports.commands.suite.baseline import compare_with_baseline, read_baseline
 from quorate_reports.commands.suite.config import read_suite
-from quorate_reports.commands.suite.runner import BaselineCounts
+from quorate_reports.commands.suite.outcome import BaselineCounts
 
 MODEL = '''\
 from quorate import Int, Map, Model, Node, Param, action, invariant, require, violates

@@ -8,8 +8,9 @@ from rich.console import Console
 from quorate.data.errors import Exit
 from quorate.data.results import Progress
 from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.progress import MAX_PASSED_ROWS, SuiteProgressTable
-from quorate_reports.commands.suite.runner import EntryOutcome, run_entries
+from quorate_reports.commands.suite.scheduler import run_entries
 from quorate_reports.text.console import TextPage
 
 

@@ -1,0 +1,29 @@
+"""The explanation of a proof that a suite expects to pass, but that is inconclusive."""
+
+from __future__ import annotations
+
+from quorate.data.errors import join_names
+from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
+from quorate.data.verdict import Inconclusive, Proved
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.text.step_labels import with_step_labels
+
+MAX_OBLIGATIONS = 4
+
+
+def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
+    """Return the lines that explain a lost proof in every report format, the most important first."""
+    assert outcome.proof is not None
+    result = with_step_labels(outcome.proof, outcome.proof.step_labels)
+    assert isinstance(result.verdict, Inconclusive)
+    unproved = [item.name for item in result.properties if not isinstance(item.verdict, Proved)]
+    lines = [f"not proved: {join_names(unproved)}" if unproved else result.verdict.reason]
+    lines += [f"no proof for any size: {diagnostic.message}" for diagnostic in result.refused[:1]]
+    # An obligation that only relies on an unproved lemma is a consequence, not a cause.
+    gaps = [gap for gap in result.gaps or result.instance_gaps if not isinstance(gap, LemmaUnproved)]
+    lines += [f"failed obligation: {describe_proof_gap(gap)}" for gap in gaps[:MAX_OBLIGATIONS]]
+    if len(gaps) > MAX_OBLIGATIONS:
+        lines.append(f"and {len(gaps) - MAX_OBLIGATIONS} more")
+    if unproved and not gaps:
+        lines.append(result.verdict.reason)
+    return lines

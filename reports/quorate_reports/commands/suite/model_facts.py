@@ -1,0 +1,52 @@
+"""Facts about a check's model instance that reports need, in a form that a worker process can return."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from quorate.language.declarations import Node, Party
+from quorate.language.loading.finder import find_model
+from quorate.language.model import Model, user_classes
+from quorate.language.params import Param
+from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.text.wording import first_paragraph
+
+
+@dataclass(frozen=True)
+class ModelFacts:
+    """A description of a model instance.
+
+    `lineage` identifies the model's class, followed by its base classes. `doc` is the first paragraph of the class's
+    own docstring, which for a broken variant describes the bug. `nodes` has the size of each node type, under the name
+    of its parameter if it has one. `numbers` has the values of the other integer parameters.
+    """
+
+    name: str
+    lineage: tuple[str, ...]
+    doc: str
+    nodes: Mapping[str, int]
+    numbers: Mapping[str, int]
+
+
+def describe_model(entry: SuiteEntry, instance: Model) -> ModelFacts:
+    """Describe the instance that an entry checks."""
+    # With injected faults, the instance belongs to a generated subclass.
+    model = find_model(entry.spec) if entry.faults else type(instance)
+    nodes = {
+        str(declared.n) if isinstance(declared.n, Param) else name: len(getattr(instance, name))
+        for name, declared in instance._declared.items()
+        if isinstance(declared, Node) and not isinstance(declared, Party)
+    }
+    numbers = {
+        name: value for name, value in instance.parameter_values.items() if type(value) is int and name not in nodes
+    }
+    lineage = tuple(map(_class_identity, user_classes(model)))
+    return ModelFacts(model.__name__, lineage, first_paragraph(model.__doc__ or ""), nodes, numbers)
+
+
+def _class_identity(cls: type) -> str:
+    """Identify a class by its file, because a module's name depends on how it was loaded."""
+    file = getattr(sys.modules.get(cls.__module__), "__file__", cls.__module__)
+    return f"{file}:{cls.__qualname__}"

@@ -1,0 +1,193 @@
+"""The outcome of one check of a suite, and its comparison with the result that the suite expects."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from quorate.data.errors import Exit, did_you_mean
+from quorate.data.results import CheckResult, ProofResult, PropertyResult
+from quorate.data.trace import TEMPORAL_KINDS, Trace
+from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
+from quorate.language.properties.base import violates
+from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.model_facts import ModelFacts
+from quorate_reports.text.step_labels import action_labels
+
+VIOLATION_CODES = (Exit.MODEL_FAULT, Exit.ASSERTION, Exit.SAFETY, Exit.DEADLOCK, Exit.LIVENESS)
+
+
+@dataclass(frozen=True)
+class BaselineCounts:
+    """The results of one check as a baseline records them.
+
+    `actions` maps each action to its counts of enabling states and generated steps, `properties` maps each property to
+    its verdict, and `coverage` maps each suspicious condition to a warning such as "never false". If the search
+    `stopped_early` (a flag that is not stored), its counts depend on where it stopped and are not compared. The
+    counts of a check with `reduce` (a flag that is part of its name) are neither stored nor compared.
+    """
+
+    verdict: str
+    property: str | None
+    steps: int | None
+    generated: int
+    distinct: int
+    depth: int
+    terminal: int
+    cut: int
+    digest: str
+    levels: tuple[int, ...]
+    actions: Mapping[str, tuple[int, int]]
+    properties: Mapping[str, str]
+    coverage: Mapping[str, str]
+    stopped_early: bool = False
+    is_reduced: bool = False
+    labels: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """The names that reports use for the steps of database transactions. They are not stored."""
+    corrections: tuple[str, ...] = ()
+    """The corrected results that concerned the model in the version of Quorate that ran the check."""
+
+
+@dataclass(frozen=True)
+class EntryOutcome:
+    """The result of running one suite entry.
+
+    `problems` lists deviations from the expected result, and `differences` lists deviations from the baseline. `counts`
+    is None unless the entry ran a plain check without an `error`. `upgrade_note` names the corrections of Quorate that
+    may explain the differences. `proof` is the whole result of a proof. A proof `is_skipped` if a search has already
+    found a violation in its model. `check_to_add` is the `[[check]]` table of a search that the suite lacks.
+    """
+
+    entry: SuiteEntry
+    verdict: str
+    exit_code: Exit
+    seconds: float
+    counts: BaselineCounts | None = None
+    counterexample: Trace | None = None
+    error: str | None = None
+    problems: tuple[str, ...] = ()
+    differences: tuple[str, ...] = ()
+    properties: tuple[PropertyResult, ...] = ()
+    is_interrupted: bool = False
+    upgrade_note: str | None = None
+    proof: ProofResult | None = None
+    model: ModelFacts | None = None
+    is_skipped: bool = False
+    check_to_add: str | None = None
+
+    @property
+    def is_as_expected(self) -> bool:
+        return not self.problems and not self.differences
+
+    @property
+    def has_run(self) -> bool:
+        return not self.is_interrupted and not self.is_skipped
+
+    @property
+    def is_unexpected_violation(self) -> bool:
+        return self.error is None and outcome_exit_code(self) in VIOLATION_CODES
+
+    @property
+    def is_expected_violation(self) -> bool:
+        """True if the check caught a broken variant, as the suite expects."""
+        return self.entry.verdict == "violated" and self.counterexample is not None and not self.problems
+
+    @property
+    def is_lost_proof(self) -> bool:
+        """True if a proof that the suite expects to pass ended with neither a proof nor a counterexample."""
+        is_inconclusive = self.proof is not None and isinstance(self.proof.verdict, Inconclusive)
+        return is_inconclusive and bool(self.problems) and self.has_run and self.entry.verdict != "violated"
+
+
+def outcome_exit_code(outcome: EntryOutcome) -> Exit:
+    """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
+    if outcome.is_as_expected:
+        return Exit.HOLDS
+    entry, trace = outcome.entry, outcome.counterexample
+    wrong_property = trace is not None and entry.violates not in (None, trace.property or trace.kind)
+    is_unexpected = outcome.problems and (outcome.verdict != entry.verdict or wrong_property)
+    return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
+
+
+def build_outcome(
+    entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None, model: ModelFacts | None
+) -> EntryOutcome:
+    """Compare the result of a search or a proof with what the entry expects."""
+    return EntryOutcome(
+        entry,
+        result.verdict.name,
+        result.exit_code,
+        0.0,
+        counts,
+        counterexample=result.verdict.trace if isinstance(result.verdict, Violated) else None,
+        problems=_unmet_expectations(entry, result, counts),
+        properties=tuple(result.properties),
+        proof=result if isinstance(result, ProofResult) else None,
+        model=model,
+    )
+
+
+def baseline_counts(result: CheckResult) -> BaselineCounts:
+    """Extract the values that a baseline records. The digest is empty if the check did not compute one."""
+    states, trace = result.states, result.verdict.trace if isinstance(result.verdict, Violated) else None
+    return BaselineCounts(
+        verdict=result.verdict.name,
+        property=None if trace is None else trace.property or trace.kind,
+        steps=None if trace is None else len(trace.steps) - 1,
+        generated=states.generated,
+        distinct=states.distinct,
+        depth=states.depth,
+        terminal=states.terminal,
+        cut=states.cut,
+        digest=result.digest or "",
+        levels=result.levels,
+        actions={action.name: (action.enabled, action.generated) for action in result.actions},
+        properties={item.name: item.verdict.name for item in result.properties},
+        coverage=_coverage_warnings(result),
+        labels=action_labels(result),
+        is_reduced=bool(result.reductions),
+        stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
+    )
+
+
+def _coverage_warnings(result: CheckResult) -> dict[str, str]:
+    """Return the coverage warnings keyed by the condition's source, so that moving a line does not change them."""
+    by_condition: dict[str, set[str]] = {}
+    for point in result.coverage:
+        if point.suspicion is not None:
+            by_condition.setdefault(f"{point.kind}: {point.condition}", set()).add(point.suspicion)
+    return {condition: ", ".join(sorted(warnings)) for condition, warnings in sorted(by_condition.items())}
+
+
+def _unmet_expectations(
+    entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None
+) -> tuple[str, ...]:
+    """Describe each way in which a result deviates from what the entry expects."""
+    problems = []
+    name = result.verdict.name
+    trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
+    violated = None if trace is None else trace.property or trace.kind
+    summary = f"{name}: {violated}" if violated else name
+    if entry.verdict is None:
+        if exit_code(result.verdict) != Exit.HOLDS:
+            problems.append(summary)
+    elif entry.verdict != name:
+        problems.append(f"{summary} (expected: {entry.verdict})")
+    if isinstance(result.verdict, Inconclusive | Vacuous) and problems:
+        # The reason refers to the property only as "it", so name the property.
+        names = [item.name for item in result.properties if item.verdict == result.verdict]
+        needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
+        problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
+    # Several temporal properties can fail at once, and a per-node property has several instances.
+    violated_names = [item.name for item in result.properties if isinstance(item.verdict, Violated)]
+    is_expected = violates(entry.violates or "").matches
+    if entry.violates is not None and violated is not None and not any(map(is_expected, [violated, *violated_names])):
+        hint = did_you_mean(entry.violates, [violated, *(item.name for item in result.properties)])
+        problems.append(f"expected a violation of {entry.violates}, but found {violated}{f'; {hint}' if hint else ''}")
+    if problems and counts is not None and counts.stopped_early:
+        return tuple(problems)
+    for pin, expected in entry.pins.items():
+        actual = getattr(counts, pin, None)
+        if actual is not None and actual != expected:
+            problems.append(f"{pin} is {actual:,} (expected: {expected:,})")
+    return tuple(problems)

@@ -1,0 +1,102 @@
+"""Scheduling of a suite's checks, sequentially or in parallel worker processes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import Any, TypeAlias
+
+from quorate.data.errors import Exit, UsageError
+from quorate.data.results import Progress
+from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.commands.suite.runner import run_entry
+
+SuiteProgressCallback: TypeAlias = Callable[[str, Progress | None], None]
+"""A callback that receives a check's name with None at its start, then with its progress a few times per second."""
+
+
+def run_entries(
+    entries: Sequence[SuiteEntry],
+    workers: int,
+    interrupted: Callable[[], bool],
+    notify: SuiteProgressCallback = lambda name, progress: None,
+) -> Iterator[EntryOutcome]:
+    """Yield outcomes as checks finish. Once `interrupted`, running checks end as inconclusive and no more start.
+
+    Proofs for any size run last. They are skipped for a model in which a search has found a safety violation, because
+    the answer is then known and a failing proof can take minutes.
+
+    Raises UsageError if a worker process is killed, for example because the system ran out of memory.
+    """
+    proofs = [entry for entry in entries if _is_general_proof(entry)]
+    others = [entry for entry in entries if not _is_general_proof(entry)]
+    unsafe_models = set()
+    for outcome in _run_batch(others, workers, interrupted, notify):
+        if outcome.is_unexpected_violation and outcome.verdict == "violated" and outcome.exit_code == Exit.SAFETY:
+            unsafe_models.add(outcome.entry.spec)
+        yield outcome
+    for entry in proofs:
+        if entry.spec in unsafe_models:
+            reason = "skipped, because a search found a violation in this model"
+            yield EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=(reason,), is_skipped=True)
+    yield from _run_batch([entry for entry in proofs if entry.spec not in unsafe_models], workers, interrupted, notify)
+
+
+def _is_general_proof(entry: SuiteEntry) -> bool:
+    return entry.engine == "prove" and "any" in entry.parameters.values() and entry.verdict in (None, "proved")
+
+
+def _run_batch(
+    entries: Sequence[SuiteEntry], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
+) -> Iterator[EntryOutcome]:
+    processes = min(workers, len(entries))
+    if processes > 1:
+        yield from _run_in_parallel(entries, processes, workers // processes, interrupted, notify)
+        return
+    for entry in entries:
+        if interrupted():
+            yield _interrupted_outcome(entry)
+            continue
+        notify(entry.name, None)
+        yield run_entry(entry, interrupted, on_progress=partial(notify, entry.name), solvers=workers)
+
+
+def _run_in_parallel(
+    entries: Sequence[SuiteEntry],
+    processes: int,
+    solvers: int,
+    interrupted: Callable[[], bool],
+    notify: SuiteProgressCallback,
+) -> Iterator[EntryOutcome]:
+    from quorate.host.pool import WorkerDied, run_jobs
+    from quorate.search.limits import default_memory_limit
+
+    total_memory = default_memory_limit()
+    memory = None if total_memory is None else total_memory // processes
+    work = partial(_run_in_worker, memory, solvers)
+    jobs = run_jobs(work, entries, processes, interrupted, lambda entry, status: notify(entry.name, status))
+    try:
+        for entry, outcome in jobs:
+            yield _interrupted_outcome(entry) if outcome is None else outcome
+    except WorkerDied as error:
+        hint = "if memory ran out, use --workers 1 or set max_memory"
+        raise UsageError(f"the worker process for {error.job.name} was killed", hint=hint) from None
+    finally:
+        jobs.close()
+
+
+def _run_in_worker(
+    memory: int | None,
+    solvers: int,
+    entry: SuiteEntry,
+    interrupted: Callable[[], bool],
+    on_progress: Callable[[Any], None],
+) -> EntryOutcome:
+    on_progress(None)
+    # One thread each, because the checks already run in parallel.
+    return run_entry(entry, interrupted, memory, on_progress, threads=1, solvers=solvers)
+
+
+def _interrupted_outcome(entry: SuiteEntry) -> EntryOutcome:
+    return EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))
