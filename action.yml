@@ -1,5 +1,5 @@
 name: Quorate
-description: Check the project's models, and add receipts and counterexample diagrams to the job summary.
+description: Check the project's models, annotate failures, and add results, receipts and diagrams to the job summary.
 branding:
   icon: check-circle
   color: green
@@ -25,7 +25,7 @@ runs:
         RECEIPTS: ${{ inputs.receipts }}
       run: |
         code=0 omitted=0 section=$(mktemp)
-        trap 'rm -f "$section" "$section.words"' EXIT
+        trap 'rm -f "$section" "$section.words" "$section.log"' EXIT
         touch "$GITHUB_STEP_SUMMARY"
 
         # GitHub discards a summary above 1 MiB, so a section that does not fit goes to the log.
@@ -38,12 +38,22 @@ runs:
           fi
         }
 
-        quorate test ${SUITE:+"$SUITE"} 2> "$section" || code=$?
+        # Keep the more severe of two exit codes, in Quorate's order. Any other code, as after a crash, is the worst.
+        record() {
+          for milder in 0 10 20 13 11 12 14 75 2 151 150 255; do
+            if (( $1 == milder )); then return; fi
+            if (( code == milder )); then code=$1; return; fi
+          done
+        }
+
+        # The suite draws its own counterexamples in the summary, so its traces are kept apart from the others.
+        quorate test ${SUITE:+"$SUITE"} --format github --out quorate-out/suite > "$section.log" 2> "$section" || code=$?
         if [[ $code = 2 && -z $SUITE && $RECEIPTS = *[![:space:]]* ]] && grep -q 'no suite found' "$section"; then
           code=0
           echo 'The project has no suite, so only the receipts are checked.'
         else
           cat "$section" >&2
+          cat "$section.log"
         fi
 
         while IFS= read -r line; do
@@ -51,18 +61,19 @@ runs:
           # xargs honors quotes and backslashes, and expands nothing.
           if ! xargs printf '%s\0' <<< "${line%$'\r'}" > "$section.words"; then
             echo "error: this line of receipts has an unmatched quote: $line" >&2
-            code=2
+            record 2
             continue
           fi
           words=()
           while IFS= read -r -d '' word; do words+=("$word"); done < "$section.words"
-          quorate receipt "${words[@]}" --format markdown < /dev/null > "$section" || code=$?
+          quorate receipt "${words[@]}" --format markdown < /dev/null > "$section" || record $?
           add_section
         done <<< "$RECEIPTS"
 
         for trace in quorate-out/*/*.trace.json quorate-out/*.trace.json; do
           if [ -f "$trace" ] && diagram=$(quorate show "$trace" --format mermaid); then
-            printf '**`%s`**\n\n```mermaid\n%s\n```\n' "$(basename "$trace" .trace.json)" "$diagram" > "$section"
+            name=${trace#quorate-out/}
+            printf '**`%s`**\n\n```mermaid\n%s\n```\n' "${name%.trace.json}" "$diagram" > "$section"
             add_section
           fi
         done

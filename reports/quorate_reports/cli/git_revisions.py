@@ -25,10 +25,11 @@ if TYPE_CHECKING:
 
 
 @contextlib.contextmanager
-def open_model(spec: str, faults: FaultBudgets | None = None) -> Iterator[type[Model]]:
+def open_model(spec: str, faults: FaultBudgets | None = None, *, repository: Path = Path()) -> Iterator[type[Model]]:
     """Yield the model that `spec` names: any `find_model` spec, `REVISION:FILE` or `REVISION:FILE:CLASS`.
 
-    Its imports resolve in the same revision. Raises LoadError for a missing file or revision, or as `find_model` does.
+    Its imports resolve in the same revision. `repository` is a folder within the git repository. Raises LoadError for a
+    missing file or revision, or as `find_model` does.
     """
     target, name = split_spec(spec)
     revision, colon, path = target.partition(":")
@@ -36,7 +37,8 @@ def open_model(spec: str, faults: FaultBudgets | None = None) -> Iterator[type[M
         yield load_with_faults(spec, faults)
         return
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        root = Path(_git("rev-parse", "--show-toplevel", revision=revision).decode().strip()).resolve()
+        toplevel = _git("-C", str(repository), "rev-parse", "--show-toplevel", revision=revision)
+        root = Path(toplevel.decode().strip()).resolve()
         tree = Path(folder).resolve() / "tree"
         _export_revision(revision, root, tree)
         # The path may be relative to the working directory or to the repository root.

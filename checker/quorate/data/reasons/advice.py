@@ -184,7 +184,7 @@ def describe_note(note: AdviceNote) -> str:
         case ChecksNotInBaseline(checks):
             return f"{_count_checks(checks)} not in the baseline yet; run `quorate test --update` to record the results"
         case BaselineDiffers():
-            return "every verdict is as expected, but the behavior changed; run `quorate test --update` to accept it"
+            return "if the change is intended, run `quorate test --update` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
         case StalledTimer(diagnostic):

@@ -72,9 +72,9 @@ def _validate_file_name(file: Path) -> None:
 def _copy_protocol(
     folder: Path, name: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
-    """Copy a bundled protocol into a folder, and run its test suite once to record the expected results."""
+    """Copy a bundled protocol into a folder, and run its searches once to record the expected results."""
     from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
-    from quorate_reports.commands.suite.command import TestCommand, TestOptions
+    from quorate_reports.commands.suite.command import BaselineRecording, TestOptions
 
     if folder.suffix == ".py":
         hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
@@ -83,7 +83,7 @@ def _copy_protocol(
     _write_folder(folder, files)
     errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
     options = TestOptions(suites=(str(folder / "quorate.toml"),), update=True, format="json")
-    code = TestCommand(options, TextPage.in_memory(80), errors, interrupted).run()
+    code = BaselineRecording(options, TextPage.in_memory(80), errors, interrupted).run()
     if code != Exit.HOLDS:
         # Delete the baseline, or an unfinished search would become the expected result.
         (folder / "quorate.lock").unlink(missing_ok=True)

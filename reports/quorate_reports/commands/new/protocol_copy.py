@@ -60,12 +60,12 @@ def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
     paragraphs, models = [SUITE_HEADER], list["type[Model]"]()
     for paragraph in re.split(r"\n\s*\n", shipped_suite_file(name).read_text(encoding="utf-8").strip()):
         data = tomllib.loads(paragraph)
-        if "highlight" in data:
+        if data and "check" not in data:
             paragraphs.append(re.sub(r"(?m)^#.*\n", "", paragraph))
         elif data:
             (check,) = data["check"]
             model = find_model(check["model"]) if split_spec(check["model"])[0] == name else None
-            if model is not None and model.expected is None and _suits_a_copy(check, model):
+            if model is not None and model.expected is None and _suits_a_copy(check):
                 models.append(model)
                 paragraphs.append(_rewrite_check(paragraph, model))
     if not models:
@@ -73,10 +73,9 @@ def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
     return "\n\n".join(paragraphs) + "\n", models
 
 
-def _suits_a_copy(check: Mapping[str, object], model: type[Model]) -> bool:
-    """Return True for a small passing check. A proof with history is left out: a harmless edit can invalidate it."""
-    is_fragile = check.get("engine") == "prove" and model._has_history
-    return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big" and not is_fragile
+def _suits_a_copy(check: Mapping[str, object]) -> bool:
+    """Return True for a passing search or proof that runs by default."""
+    return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big"
 
 
 def _rewrite_check(paragraph: str, model: type[Model]) -> str:

@@ -11,6 +11,7 @@ from quorate.data.errors import Exit, join_names
 from quorate.data.results import CheckResult
 from quorate_reports.commands.suite.config import SuiteEntry
 from quorate_reports.commands.suite.outcome import EntryOutcome, baseline_counts, build_outcome, outcome_exit_code
+from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.wording import failure_label, pluralize
 
 
@@ -58,6 +59,11 @@ class SuiteAnswer:
         return f"{self.kind.value.capitalize()}: {self.reason}"
 
     @property
+    def style(self) -> str:
+        """The terminal style of the headline."""
+        return {AnswerKind.VERIFIED: GOOD, AnswerKind.UNDECIDED: WARN}.get(self.kind, BAD)
+
+    @property
     def is_verified(self) -> bool:
         return self.kind is AnswerKind.VERIFIED
 
@@ -71,18 +77,22 @@ def decide_answer(
     outcome, so every report shows it like any other violation.
     """
     if hunt is not None and not any(outcome.is_unexpected_violation for outcome in outcomes):
-        bugs = (hunt(outcome) for outcome in outcomes if outcome.is_lost_proof)
-        if (bug := next(filter(None, bugs), None)) is not None:
-            outcomes = [*outcomes, _outcome_of_bug(bug)]
+        outcomes = [*outcomes, *_hunt_bug(outcomes, hunt)]
     codes = [outcome_exit_code(outcome) for outcome in outcomes]
     exit_code = Exit.of_all([*codes, Exit.VACUOUS] if has_stale_checks else codes)
     kind, reason = _classify(outcomes, has_stale_checks)
     return SuiteAnswer(kind, reason, exit_code, tuple(outcomes))
 
 
-def _outcome_of_bug(bug: FoundBug) -> EntryOutcome:
-    outcome = build_outcome(bug.entry, bug.result, baseline_counts(bug.result), None)
-    return replace(outcome, seconds=bug.result.seconds.total, check_to_add=bug.check_to_add)
+def _hunt_bug(outcomes: Sequence[EntryOutcome], hunt: BugHunt) -> list[EntryOutcome]:
+    """Return the outcome of the first bug that `hunt` finds, if any."""
+    for lost in (outcome for outcome in outcomes if outcome.is_lost_proof):
+        if (bug := hunt(lost)) is not None:
+            # The entry may be a copy of the proof's, whose expectation does not apply.
+            entry = replace(bug.entry, verdict=None)
+            outcome = build_outcome(entry, bug.result, baseline_counts(bug.result), lost.model)
+            return [replace(outcome, seconds=bug.result.seconds.total, check_to_add=bug.check_to_add)]
+    return []
 
 
 def _classify(outcomes: Sequence[EntryOutcome], has_stale_checks: bool) -> tuple[AnswerKind, str]:
@@ -99,10 +109,10 @@ def _classify(outcomes: Sequence[EntryOutcome], has_stale_checks: bool) -> tuple
     if failures:
         return AnswerKind.FAILED, f"{pluralize(len(failures), 'check')} did not have the expected result"
     if any(outcome.differences for outcome in outcomes):
-        return AnswerKind.VERIFIED, "every check passes, but the behavior changed"
+        return AnswerKind.VERIFIED, "every verdict is as expected, but the behavior changed"
     if has_stale_checks:
-        return AnswerKind.VERIFIED, "every check passes, but the suite lacks checks that the baseline has"
-    return AnswerKind.VERIFIED, "every check passes"
+        return AnswerKind.VERIFIED, "every verdict is as expected, but the suite lacks checks that the baseline has"
+    return AnswerKind.VERIFIED, "every verdict is as expected"
 
 
 def _describe_violations(violations: Sequence[EntryOutcome]) -> str:

@@ -14,7 +14,7 @@ from quorate.data.errors import UsageError
 from quorate.language.generated_steps import is_possible_step, removed_step_label
 from quorate_reports.commands.suite import legacy_config
 from quorate_reports.commands.suite.config import read_toml
-from quorate_reports.commands.suite.outcome import BaselineCounts, EntryOutcome
+from quorate_reports.commands.suite.outcome import BaselineChanges, BaselineCounts, EntryOutcome
 from quorate_reports.text.wording import pluralize
 
 VERSION = 4
@@ -124,27 +124,51 @@ def with_differences(outcome: EntryOutcome, recorded: BaselineCounts | None) -> 
             "an earlier release wrote this baseline; if you did not edit the model, the cause is the upgrade: "
             f"{describe_corrections(corrections)}"
         )
-    return replace(outcome, differences=differences, upgrade_note=note)
+    changes = _changes_without_counts(recorded, outcome.counts) if differences else BaselineChanges()
+    return replace(outcome, differences=differences, changes=changes, upgrade_note=note)
 
 
 def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str, ...]:
     """Describe how a result differs from the baseline, most important first.
 
-    Counts are compared only between complete searches.
+    Counts are compared only between complete searches. Coverage and the number of pruned steps depend on how conditions
+    are written, so they only accompany a change in the states or steps.
     """
     changes = list(_diff_verdict(old, new))
-    # The baseline does not record whether its search was complete, but equal verdicts imply equal stopping points.
-    if new.stopped_early or (changes and old.verdict in ("violated", "inconclusive")):
+    if not _are_complete(old, new):
         return tuple(changes)
+    changes += _diff_properties(old, new)
     if new.is_reduced:
-        return (*changes, *_diff_properties(old, new))
-    changes += [*_diff_properties(old, new), *_diff_actions(old, new), *_diff_states_per_depth(old, new)]
-    for name, noun in (("terminal", "terminal state"), ("cut", "pruned step"), ("generated", "generated step")):
+        return tuple(changes)
+    changes += _diff_actions(old, new)
+    changes += [f"action {name}: {_format_delta(*steps, 'step')}" for name, steps in _recounted_actions(old, new)]
+    changes += _diff_states_per_depth(old, new)
+    for name, noun in (("terminal", "terminal state"), ("generated", "generated step")):
         if getattr(old, name) != getattr(new, name):
             changes.append(_format_delta(getattr(old, name), getattr(new, name), noun))
     if not changes and old.digest and old.digest != new.digest:
         changes.append("the reachable states changed, although their number at each depth did not")
+    if not changes:
+        return ()
+    if old.cut != new.cut:
+        changes.append(_format_delta(old.cut, new.cut, "pruned step"))
     return (*changes, *_diff_coverage(old, new))
+
+
+def _changes_without_counts(old: BaselineCounts, new: BaselineCounts) -> BaselineChanges:
+    facts = list(_diff_verdict(old, new))
+    if not _are_complete(old, new):
+        return BaselineChanges(tuple(facts))
+    facts += _diff_properties(old, new)
+    if new.is_reduced:
+        return BaselineChanges(tuple(facts))
+    return BaselineChanges((*facts, *_diff_actions(old, new)), tuple(name for name, _ in _recounted_actions(old, new)))
+
+
+def _are_complete(old: BaselineCounts, new: BaselineCounts) -> bool:
+    # The baseline does not record whether its search was complete, but equal verdicts imply equal stopping points.
+    has_new_verdict = any(_diff_verdict(old, new))
+    return not new.stopped_early and not (has_new_verdict and old.verdict in ("violated", "inconclusive"))
 
 
 def _diff_verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
@@ -183,8 +207,14 @@ def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
             yield f"action {name} no longer fires"
         elif after[1] and not before[1]:
             yield f"action {name} now fires"
-        elif before[1] != after[1]:
-            yield f"action {name}: {_format_delta(before[1], after[1], 'step')}"
+
+
+def _recounted_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[tuple[str, tuple[int, int]]]:
+    """Yield each action that fires in both versions but not equally often, with its old and new number of steps."""
+    for action, (_, before) in old.actions.items():
+        after = new.actions[action][1] if action in new.actions else 0
+        if before and after and before != after:
+            yield new.labels.get(action, action), (before, after)
 
 
 def _diff_states_per_depth(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:

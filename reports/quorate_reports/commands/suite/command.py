@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import fnmatch
 import json
+import os
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Exit, NothingCheckedError, UsageError
+from quorate.data.reasons.advice import BaselineDiffers, BigChecksSkipped, ChecksNotInBaseline, describe_note
 from quorate.host.processes import default_workers
 from quorate.host.user_files import write_user_file
 from quorate_reports.cli.options import (
@@ -24,24 +26,19 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import require_writable
-from quorate_reports.commands.suite.answer import decide_answer
+from quorate_reports.commands.suite.answer import AnswerKind, SuiteAnswer, decide_answer
 from quorate_reports.commands.suite.baseline import format_baseline, read_baseline, with_differences
+from quorate_reports.commands.suite.behavior import describe_changes
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
 from quorate_reports.commands.suite.outcome import BaselineCounts, EntryOutcome
 from quorate_reports.commands.suite.progress import SuiteProgressTable
-from quorate_reports.commands.suite.report import (
-    SuiteReport,
-    format_junit,
-    format_markdown,
-    format_summary,
-    github_annotations,
-    report_to_data,
-)
+from quorate_reports.commands.suite.report import SuiteReport, format_junit, format_markdown, report_to_data
 from quorate_reports.commands.suite.runner import expand_sweeps, validate_highlights
 from quorate_reports.commands.suite.scheduler import run_entries
 from quorate_reports.commands.suite.shipped import resolve_suite
+from quorate_reports.commands.suite.summary import summarize
 from quorate_reports.commands.suite.text import SuiteTextWriter
-from quorate_reports.text.console import WARN, TextPage
+from quorate_reports.text.console import BAD, WARN, TextPage
 from quorate_reports.text.wording import pluralize
 
 BIG_SIZE = "big"
@@ -51,12 +48,12 @@ SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 
 @dataclass(frozen=True)
 class TestOptions:
-    """Run suites of checks, and compare the results with the expected verdicts and with the baseline.
+    """Run suites of checks, and report whether their models are verified, broken or undecided.
 
     The name of a shipped protocol selects its suite: quorate test raft paxos gossip
 
-    Exit code: 0 if all is as expected; otherwise the worst finding: 12 safety, 13 liveness, 20 inconclusive, ...;
-    10 if an expected violation was not found, or the baseline differs or is stale.
+    Exit code: 0 verified; otherwise the worst finding: 12 safety, 13 liveness, 20 undecided, ...; 10 if the baseline
+    differs or is stale, or an expected violation was not found.
     """
 
     suites: tuple[str, ...] = variadic_argument(
@@ -74,6 +71,12 @@ class TestOptions:
     folder: Path | None = folder_option()
     format: SuiteFormat = report_format(SuiteFormat)
     quiet: bool = quiet_option()
+    verbose: bool = option(
+        "-v --verbose",
+        "Also list every check, and the counts that differ from the baseline.",
+        default=False,
+        rerun=False,
+    )
 
 
 class TestCommand:
@@ -87,33 +90,83 @@ class TestCommand:
 
     def run(self) -> int:
         """Run the suites, and return the exit code of the worst finding."""
-        start, options = time.perf_counter(), self.options
+        start = time.perf_counter()
+        options = self.options
         workers = parse_count(options.workers, "--workers") if options.workers else default_workers()
-        time_limit = parse_seconds(options.max_time, "--max-time") if options.max_time else None
         suites = self._load_suites()
-        entries = [entry for suite in suites for entry in suite.entries]
-        selected = [entry for entry in entries if self._is_selected(entry)]
-        name = " ".join(suite.name for suite in suites)
-        if not selected:
-            hint = "give --only a pattern such as 'raft*', or add --all to run big checks"
-            raise NothingCheckedError(f"{name} has no checks to run", hint=hint)
-        skipped = sum(entry.size == BIG_SIZE for entry in entries) if not options.all and not options.only else 0
-        if time_limit is not None:
-            selected = [replace(entry, limits={"max_time": time_limit, **entry.limits}) for entry in selected]
+        selected = self._select_checks(suites)
         baselines = {suite.path: self._load_baseline(suite) for suite in suites if suite.protocol is None}
         compared = {} if options.update else baselines
         outcomes = self._run_checks(selected, compared, workers)
-        keys = {_entry_key(entry) for entry in entries}
-        stale = tuple(check for path, baseline in compared.items() for check in baseline if (path, check) not in keys)
-        searched = [_entry_key(outcome.entry) for outcome in outcomes if outcome.counts is not None]
-        new = tuple(check for path, check in searched if compared.get(path) and check not in compared[path])
-        reproduce = shell_command("test", replace(options, update=False))
-        answer = decide_answer(outcomes, has_stale_checks=bool(stale))
-        report = SuiteReport(name, answer, stale, new, skipped, time.perf_counter() - start, reproduce)
-        self._write_report(report, suites)
+        report = self._build_report(suites, outcomes, compared, start)
+        self._write_report(report)
         for suite in suites if options.update else ():
-            self._update_baseline(suite, baselines[suite.path], outcomes)
+            self._update_baseline(suite, baselines[suite.path], outcomes, report.answer)
         return int(report.exit_code)
+
+    def _select_checks(self, suites: Sequence[Suite]) -> list[SuiteEntry]:
+        """Return the checks to run, with the limit of --max-time. Raises NothingCheckedError if there are none."""
+        limits = {"max_time": parse_seconds(self.options.max_time, "--max-time")} if self.options.max_time else {}
+        selected = [entry for suite in suites for entry in suite.entries if self._is_selected(entry)]
+        if not selected:
+            hint = "give --only a pattern such as 'raft*', or add --all to run big checks"
+            raise NothingCheckedError(f"{_run_name(suites)} has no checks to run", hint=hint)
+        return [replace(entry, limits={**limits, **entry.limits}) for entry in selected]
+
+    def _build_report(
+        self,
+        suites: Sequence[Suite],
+        outcomes: Sequence[EntryOutcome],
+        baselines: Mapping[Path, Baseline],
+        start: float,
+    ) -> SuiteReport:
+        options = self.options
+        entries = [entry for suite in suites for entry in suite.entries]
+        keys = {_entry_key(entry) for entry in entries}
+        stale = tuple(name for path, baseline in baselines.items() for name in baseline if (path, name) not in keys)
+        searched = [_entry_key(outcome.entry) for outcome in outcomes if outcome.counts is not None]
+        new = tuple(name for path, name in searched if baselines.get(path) and name not in baselines[path])
+        big = sum(entry.size == BIG_SIZE for entry in entries) if not options.all and not options.only else 0
+        answer = decide_answer(outcomes, has_stale_checks=bool(stale))
+        # Next to a counterexample, changes of behavior are only noise. JSON and JUnit list the counts instead.
+        shows_changes = answer.kind is not AnswerKind.BROKEN and options.format not in ("json", "junit")
+        changes = describe_changes(outcomes, self.interrupted) if shows_changes else ()
+        notes = list(self._baseline_advice(suites, answer, new, stale))
+        if big:
+            notes.append(describe_note(BigChecksSkipped(big)))
+        if options.only and len(outcomes) < len(entries):
+            notes.append(f"the answer covers only the {len(outcomes)} of {len(entries)} checks that --only selects")
+        return SuiteReport(
+            suite=_run_name(suites),
+            answer=answer,
+            stale=stale,
+            new=new,
+            left_out=big,
+            seconds=time.perf_counter() - start,
+            reproduce=shell_command("test", replace(options, update=False)),
+            summary=summarize(suites, answer.outcomes),
+            changes=changes,
+            notes=tuple(notes),
+        )
+
+    def _baseline_advice(
+        self, suites: Sequence[Suite], answer: SuiteAnswer, new: Sequence[str], stale: Sequence[str]
+    ) -> Iterator[str]:
+        """Yield the reasons to run --update. Only a verified run has any."""
+        if self.options.update or not answer.is_verified:
+            return
+        for suite in suites:
+            if suite.protocol is None and not suite.lock.exists():
+                yield f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
+        if new:
+            yield describe_note(ChecksNotInBaseline(len(new)))
+        # A check that --only left out, such as the proof, might reject the change.
+        if stale or any(outcome.differences for outcome in answer.outcomes):
+            yield (
+                "run the whole suite before you accept the change"
+                if self.options.only
+                else describe_note(BaselineDiffers())
+            )
 
     def _load_suites(self) -> list[Suite]:
         """Read the requested suites, drop duplicates and expand parameter sweeps."""
@@ -151,54 +204,96 @@ class TestCommand:
         self, entries: Sequence[SuiteEntry], baselines: Mapping[Path, Baseline], workers: int
     ) -> tuple[EntryOutcome, ...]:
         """Run the checks with a progress display, and return their outcomes in suite order."""
-        table = None if self.options.quiet else SuiteProgressTable(self.errors, len(entries))
+        options = self.options
+        table = None if options.quiet else SuiteProgressTable(self.errors, len(entries), verbose=options.verbose)
         outcomes: dict[tuple[Path, str], EntryOutcome] = {}
         try:
             for outcome in run_entries(entries, workers, self.interrupted, *([table.on_progress] if table else [])):
-                if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and self.interrupted():
+                if (
+                    outcome.problems
+                    and outcome.exit_code == Exit.INCONCLUSIVE
+                    and outcome.has_run
+                    and self.interrupted()
+                ):
                     outcome = replace(outcome, is_interrupted=True)
                 recorded = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
                 outcome = with_differences(outcome, recorded)
                 outcomes[_entry_key(outcome.entry)] = outcome
-                if table is not None and not outcome.is_interrupted:
+                if table is not None and outcome.has_run:
                     table.on_finished(outcome)
         finally:
             if table is not None:
                 table.clear()
         return tuple(outcomes[_entry_key(entry)] for entry in entries)
 
-    def _write_report(self, report: SuiteReport, suites: Sequence[Suite]) -> None:
+    def _write_report(self, report: SuiteReport) -> None:
+        text = SuiteTextWriter(self.page, self.errors, self.options.folder, self.options.verbose)
         match self.options.format:
             case "json":
                 self.page.verbatim(json.dumps(report_to_data(report), indent=2))
             case "junit":
                 self.page.verbatim(format_junit(report))
             case "github":
-                for line in github_annotations(report):
-                    self.page.verbatim(line)
-                self.page.verbatim(format_summary(report))
+                self._write_for_github(report, text)
             case "markdown":
                 self.page.verbatim(format_markdown(report))
             case "text":
-                local = [suite for suite in suites if suite.protocol is None and not self.options.update]
-                writer = SuiteTextWriter(self.page, self.errors, self.options.folder, self.options.quiet)
-                writer.write(report, suites, missing=[suite for suite in local if not suite.lock.exists()])
+                text.write(report)
             case _:
                 assert_never(self.options.format)
 
-    def _update_baseline(self, suite: Suite, baseline: Baseline, outcomes: Sequence[EntryOutcome]) -> None:
-        """Rewrite the baseline. Failed and skipped checks keep their old records; removed checks are dropped."""
+    def _write_for_github(self, report: SuiteReport, text: SuiteTextWriter) -> None:
+        """Write the text report and the annotations, and append to the job summary if GitHub provides one."""
+        from quorate_reports.commands.suite.github import format_job_summary, github_annotations
+        from quorate_reports.formats.github import suspend_workflow_commands
+
+        with suspend_workflow_commands(self.page):
+            text.write(report)
+        for line in github_annotations(report):
+            self.page.verbatim(line)
+        if path := os.environ.get("GITHUB_STEP_SUMMARY"):
+            try:
+                with Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file:
+                    file.write(format_job_summary(report))
+            except OSError as error:
+                self.errors.line(("error: ", BAD), f"{path} cannot be written: {error.strerror}", wraps=False)
+
+    def _update_baseline(
+        self, suite: Suite, baseline: Baseline, outcomes: Sequence[EntryOutcome], answer: SuiteAnswer
+    ) -> None:
+        """Rewrite the baseline. Failed and skipped checks keep their old records; removed checks are dropped.
+
+        A broken or undecided run only adds records, so that the baseline keeps describing the last accepted version.
+        """
+        is_rejected = answer.kind in (AnswerKind.BROKEN, AnswerKind.UNDECIDED)
         names = {entry.name for entry in suite.entries}
-        updated = {name: counts for name, counts in baseline.items() if name in names}
+        updated = {name: counts for name, counts in baseline.items() if name in names or is_rejected}
         for item in (item for item in outcomes if item.entry.suite == suite.path and not item.is_interrupted):
-            if item.counts is not None and not (item.problems and item.entry.name in updated):
+            if item.counts is not None and not ((item.problems or is_rejected) and item.entry.name in updated):
                 updated[item.entry.name] = item.counts
+        if is_rejected and baseline:
+            self.errors.line(
+                ("note: ", WARN), f"{suite.lock} keeps its records, because the run is {answer.kind.value}"
+            )
+            if updated == baseline:
+                return
         try:
             write_user_file(suite.lock, format_baseline(updated).encode())
         except OSError as error:
             raise UsageError(f"{suite.lock} cannot be written: {error.strerror}") from None
         if self.options.format == "text":
             self.page.line(f"wrote {suite.lock}: {pluralize(len(updated), 'check')}")
+
+
+def _run_name(suites: Sequence[Suite]) -> str:
+    return " ".join(suite.name for suite in suites)
+
+
+class BaselineRecording(TestCommand):
+    """A run that only records a baseline. It omits the proofs, because a baseline has no record of them."""
+
+    def _is_selected(self, entry: SuiteEntry) -> bool:
+        return entry.engine != "prove" and super()._is_selected(entry)
 
 
 def _entry_key(entry: SuiteEntry) -> tuple[Path, str]:

@@ -26,9 +26,10 @@ from quorate_reports.commands.suite.config_schema import (
     reject_conflicts_with_reduce,
     reject_ignored_keys,
 )
+from quorate_reports.commands.suite.notes import NOTE_KEYS, SuiteNotes, parse_notes
 
 SUITE_FILENAME = "quorate.toml"
-TOP_LEVEL_KEYS = ("check", "include", "highlight")
+TOP_LEVEL_KEYS = ("check", "include", "highlight", *NOTE_KEYS)
 TRACES_FOLDER = "traces"
 """The folder next to a suite file whose saved traces are replayed as regression tests."""
 
@@ -41,8 +42,8 @@ class SuiteEntry:
     is a trace file that must no longer reproduce, and only models in `allowed_files` may be loaded for it. `violates`
     names the property that must fail, and `pins` holds the exact counts expected. A check of `size` "big" runs only on
     request. `folder` is the base for model paths. `name_suffix` distinguishes otherwise identical checks. `highlight`
-    lists the properties that get their own report row (all, if empty). `suite` is the outermost suite file, which owns
-    the baseline.
+    lists the properties that get their own report row (all, if empty), and `notes` supplements the summary. `suite` is
+    the outermost suite file, which owns the baseline.
     """
 
     model: str
@@ -62,6 +63,7 @@ class SuiteEntry:
     allowed_files: frozenset[Path] = frozenset()
     name_suffix: str = ""
     highlight: tuple[str, ...] = ()
+    notes: SuiteNotes = field(default_factory=SuiteNotes)
     suite: Path = Path()
     with_digest: bool = True
     """True to compute the digest of the state set, which only a baseline needs."""
@@ -260,7 +262,7 @@ def _read_entries(path: Path, ancestors: tuple[Path, ...]) -> Iterator[SuiteEntr
         data = copied | data.get("tool", {}).get("quorate", {})
     unknown = [key for key in data if key not in TOP_LEVEL_KEYS]
     if unknown:
-        hint = did_you_mean(unknown[0], TOP_LEVEL_KEYS) or "use only `include`, `highlight` and [[check]]"
+        hint = did_you_mean(unknown[0], TOP_LEVEL_KEYS) or f"use one of {', '.join(TOP_LEVEL_KEYS)}"
         raise UsageError(f"{path}: unknown key {unknown[0]}", hint=hint)
     for name in require_list(path, as_list(data.get("include", [])), str, "include must be a list of file names"):
         yield from _read_entries(_base_folder(path) / name, (*ancestors, path.resolve()))
@@ -268,8 +270,10 @@ def _read_entries(path: Path, ancestors: tuple[Path, ...]) -> Iterator[SuiteEntr
     highlight = require_list(
         path, as_list(data.get("highlight", [])), str, "highlight must be a list of property names"
     )
+    notes = parse_notes(path, data, highlight)
     for number, table in enumerate(checks, start=1):
-        yield replace(_parse_entry(table, f"{path}, check {number}", _base_folder(path)), highlight=tuple(highlight))
+        entry = _parse_entry(table, f"{path}, check {number}", _base_folder(path))
+        yield replace(entry, highlight=tuple(highlight), notes=notes)
 
 
 def require_list(path: Path, value: Any, item_type: type, message: str) -> list[Any]:

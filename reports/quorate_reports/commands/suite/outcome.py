@@ -49,6 +49,15 @@ class BaselineCounts:
 
 
 @dataclass(frozen=True)
+class BaselineChanges:
+    """The differences from a baseline without their counts: `facts` such as a removed action or a changed verdict,
+    and the actions whose number of steps changed."""
+
+    facts: tuple[str, ...] = ()
+    recounted_actions: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class EntryOutcome:
     """The result of running one suite entry.
 
@@ -74,10 +83,18 @@ class EntryOutcome:
     model: ModelFacts | None = None
     is_skipped: bool = False
     check_to_add: str | None = None
+    changes: BaselineChanges = BaselineChanges()
 
     @property
     def is_as_expected(self) -> bool:
         return not self.problems and not self.differences
+
+    @property
+    def label(self) -> str:
+        """The verdict, with its relation to the expectation and the baseline."""
+        if self.is_as_expected:
+            return "violated as expected" if self.verdict == "violated" else self.verdict
+        return self.verdict if self.problems else f"{self.verdict}, baseline differs"
 
     @property
     def has_run(self) -> bool:

@@ -1,4 +1,4 @@
-"""Suite progress on standard error: a live table on a terminal, or otherwise one line per finished check."""
+"""Suite progress on standard error: a live table on a terminal, or otherwise lines on finished checks."""
 
 from __future__ import annotations
 
@@ -18,17 +18,23 @@ from quorate_reports.text.wording import format_duration, format_rate, pluralize
 
 MAX_FAILED_ROWS, MAX_PASSED_ROWS = 8, 4
 REFRESHES_PER_SECOND = 5
+MAX_SILENT_SECONDS = 30.0
 
 
 class SuiteProgressTable:
     """A live display of the running checks and of the most recent failures and passes.
 
-    Call `clear` before writing other output. `clock` returns seconds.
+    Call `clear` before writing other output. `clock` returns seconds. Without a terminal, and unless `verbose`, a
+    passing check is printed only to end a long silence.
     """
 
-    def __init__(self, page: TextPage, total: int, *, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(
+        self, page: TextPage, total: int, *, verbose: bool = True, clock: Callable[[], float] = time.monotonic
+    ) -> None:
         self.page, self.total, self.clock = page, total, clock
+        self.verbose = verbose
         self.start_time = clock()
+        self.last_line_time = self.start_time
         self.running: dict[str, tuple[float, Progress | None]] = {}
         self.passed: list[EntryOutcome] = []
         self.failed: list[EntryOutcome] = []
@@ -55,9 +61,11 @@ class SuiteProgressTable:
         """Record a check's outcome, and print it if there is no live display."""
         self.running.pop(outcome.entry.name, None)
         (self.passed if outcome.is_as_expected else self.failed).append(outcome)
-        if self.live is None:
+        is_due = self.clock() - self.last_line_time > MAX_SILENT_SECONDS
+        if self.live is None and (self.verbose or outcome.problems or is_due):
+            self.last_line_time = self.clock()
             mark = "✓" if outcome.is_as_expected else "✗"
-            summary = f"{mark} {outcome.entry.name} ({_describe_outcome(outcome)}, {format_duration(outcome.seconds)})"
+            summary = f"{mark} {outcome.entry.name} ({outcome.label}, {format_duration(outcome.seconds)})"
             self.page.line(f"{self._heading()}: {printable(summary)}", wraps=False)
 
     def clear(self) -> None:
@@ -97,7 +105,7 @@ class SuiteProgressTable:
             "" if counts is None else f"{counts.distinct:,}",
             "",
             "" if counts is None else f"{counts.depth:,}",
-            Text(_describe_outcome(outcome)),
+            Text(outcome.label),
             Text(printable(outcome.entry.name)),
         )
 
@@ -112,9 +120,3 @@ class SuiteProgressTable:
             Text("running", DIM),
             Text(printable(name)),
         )
-
-
-def _describe_outcome(outcome: EntryOutcome) -> str:
-    if outcome.is_as_expected:
-        return "violated as expected" if outcome.verdict == "violated" else outcome.verdict
-    return outcome.verdict if outcome.problems else f"{outcome.verdict}, baseline differs"

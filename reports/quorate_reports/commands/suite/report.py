@@ -1,8 +1,7 @@
-"""The result of a suite run, its exit code, and its JSON, JUnit, GitHub and Markdown formats."""
+"""The result of a suite run, and its JSON, JUnit and Markdown formats."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -14,9 +13,10 @@ from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.answer import SuiteAnswer
 from quorate_reports.commands.suite.baseline import COUNT_FIELDS
+from quorate_reports.commands.suite.behavior import BehaviorChange
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.outcome import EntryOutcome, outcome_exit_code
-from quorate_reports.formats.github import annotation
+from quorate_reports.commands.suite.summary import RunSummary
 from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
 from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.values import printable
@@ -28,7 +28,7 @@ class SuiteReport:
     """The result of a run.
 
     `stale` names checks found only in the baseline, `new` those missing from it, and `left_out` counts skipped big
-    checks.
+    checks. `changes` describes the differences from the baseline, and `notes` has advice for the user.
     """
 
     suite: str
@@ -38,6 +38,9 @@ class SuiteReport:
     left_out: int
     seconds: float
     reproduce: str
+    summary: RunSummary
+    changes: tuple[BehaviorChange, ...]
+    notes: tuple[str, ...]
 
     @property
     def outcomes(self) -> tuple[EntryOutcome, ...]:
@@ -47,15 +50,36 @@ class SuiteReport:
     def exit_code(self) -> Exit:
         return self.answer.exit_code
 
+    @property
+    def failures(self) -> list[EntryOutcome]:
+        """The finished checks with an unexpected result, in order of importance."""
+        return sorted((item for item in self.outcomes if item.problems and item.has_run), key=_failure_sort_key)
 
-def list_findings(outcome: EntryOutcome) -> tuple[str, ...]:
+    @property
+    def featured_failures(self) -> list[EntryOutcome]:
+        """The most important failure with a trace in each model. Reports show these traces in full."""
+        by_model: dict[str, EntryOutcome] = {}
+        for outcome in self.failures:
+            if outcome.counterexample is not None:
+                by_model.setdefault(outcome.entry.spec, outcome)
+        return list(by_model.values())
+
+
+def _failure_sort_key(outcome: EntryOutcome) -> tuple[int, int]:
+    """Order failures: violations of highlighted properties, other violations, and then other problems."""
+    trace = outcome.counterexample
+    if trace is None:
+        return 2, 0
+    return (0 if trace.property in outcome.entry.highlight else 1), len(trace)
+
+
+def list_findings(outcome: EntryOutcome, *, with_differences: bool = True) -> tuple[str, ...]:
     """Return a check's unmet expectations, plus its baseline differences unless it has an unexpected counterexample."""
     if outcome.is_lost_proof:
         return tuple(explain_lost_proof(outcome))
     notes = () if outcome.upgrade_note is None else (f"note: {outcome.upgrade_note}",)
-    if outcome.problems and outcome.counterexample is not None:
+    if not with_differences or (outcome.problems and outcome.counterexample is not None):
         return (*outcome.problems, *notes)
-    # The note precedes the differences, of which the text report prints only the first few.
     return (*outcome.problems, *notes, *(f"baseline: {difference}" for difference in outcome.differences))
 
 
@@ -63,6 +87,7 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
     return {
         "suite": report.suite,
         "exit_code": int(report.exit_code),
+        "answer": report.answer.kind.value,
         "seconds": report.seconds,
         "checks": [_outcome_to_data(outcome) for outcome in report.outcomes],
         "stale": list(report.stale),
@@ -109,12 +134,12 @@ def format_junit(report: SuiteReport) -> str:
         lines.append("    </testcase>")
     for name in report.stale:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(name)}>')
-        lines.append(f"      <failure message={_xml_attr(_stale_message(name))}/>")
+        lines.append(f"      <failure message={_xml_attr(stale_message(name))}/>")
         lines.append("    </testcase>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
 
-def _stale_message(name: str) -> str:
+def stale_message(name: str) -> str:
     return describe_note(StaleBaselineEntry(name, "the baseline"))
 
 
@@ -134,44 +159,44 @@ def _xml_safe(text: str) -> str:
     return "\n".join(printable(line) for line in text.split("\n"))
 
 
-def github_annotations(report: SuiteReport) -> Iterator[str]:
-    """Yield a GitHub Actions error annotation for each failed or stale check."""
-    for outcome in report.outcomes:
-        if not outcome.is_as_expected:
-            details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
-            yield annotation("error", details, title=outcome.entry.name)
-    for name in report.stale:
-        yield annotation("error", _stale_message(name), title=name)
-
-
 def format_markdown(report: SuiteReport) -> str:
     ordered = sorted(report.outcomes, key=lambda outcome: outcome.is_as_expected)
     rows = [
         (
             "✓" if outcome.is_as_expected else "✗",
             code_cell(outcome.entry.name),
-            outcome.verdict,
+            outcome.label,
             "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
             format_duration(outcome.seconds),
             "<br>".join(map(escape_markdown, list_findings(outcome))),
         )
         for outcome in ordered
     ]
-    rows += [("✗", code_cell(name), "stale", "", "", escape_markdown(_stale_message(name))) for name in report.stale]
-    lines = [f"**{format_summary(report)}**", ""]
+    rows += [("✗", code_cell(name), "stale", "", "", escape_markdown(stale_message(name))) for name in report.stale]
+    lines = [f"**{escape_markdown(report.answer.headline)}** ({count_checks(report)})", ""]
+    for row in report.summary.rows:
+        assumptions = f" ({row.assumptions})" if row.assumptions else ""
+        lines.append(f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}")
+    changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.changes]
+    lines += [f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes)]
+    lines.append("")
     lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
     lines += ["| " + " | ".join(row) + " |" for row in rows]
     return "\n".join([*lines, "", code_span(report.reproduce)])
 
 
-def format_summary(report: SuiteReport) -> str:
-    unfinished = sum(outcome.is_interrupted for outcome in report.outcomes)
-    total = len(report.outcomes) - unfinished
-    bad = sum(not outcome.is_as_expected for outcome in report.outcomes) - unfinished
-    checks = pluralize(total, "check")
-    parts = [f"{bad} of {checks} not as expected" if bad else f"{checks} as expected"]
-    if unfinished:
+def count_checks(report: SuiteReport) -> str:
+    """Count the checks by result, as in `2 of 9 checks not as expected; 1 proof skipped; 12 s`."""
+    finished = [outcome for outcome in report.outcomes if outcome.has_run]
+    checks = pluralize(len(finished), "check")
+    failed = sum(bool(outcome.problems) for outcome in finished)
+    parts = [f"{failed} of {checks} not as expected" if failed else f"{checks} as expected"]
+    if unfinished := sum(outcome.is_interrupted for outcome in report.outcomes):
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
+    if changed := sum(bool(outcome.differences) and not outcome.problems for outcome in finished):
+        parts.append(f"{changed} different from the baseline")
+    if skipped := sum(outcome.is_skipped for outcome in report.outcomes):
+        parts.append(f"{pluralize(skipped, 'proof')} skipped")
     if report.stale:
         parts.append(f"{pluralize(len(report.stale), 'stale check')} in the baseline")
     if report.left_out:

@@ -1,4 +1,4 @@
-"""The two tables of `quorate test`: the verdict of each property, and the deliberately buggy model variants."""
+"""The tables of `quorate test`: the summary, the verdicts of each check, and the broken variants."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, Vacuous
 from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.commands.suite.summary import SummaryRow
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment
@@ -24,6 +25,24 @@ LEGEND = {
     BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
     VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
 }
+
+
+def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
+    """Write one line per row. On a terminal that is too narrow, a row's assumptions move to a second line."""
+    title_width = max(text_width(row.title) for row in rows) + 3
+    verdict_width = max(text_width(row.verdict) for row in rows) + 3
+    total_width = title_width + verdict_width + max(text_width(row.assumptions) for row in rows)
+    is_narrow = page.stream.isatty() and total_width > page.width
+    for row in rows:
+        title = row.title + " " * (title_width - text_width(row.title))
+        if is_narrow:
+            indent = min(title_width, page.width // 2)
+            page.line(title, (row.verdict, row.style), hang=indent)
+            if row.assumptions:
+                page.line((row.assumptions, DIM), indent=indent, hang=0)
+        else:
+            gap = " " * (verdict_width - text_width(row.verdict))
+            page.line(title, (row.verdict, row.style), gap, (row.assumptions, DIM), wraps=False)
 
 
 def write_results(page: TextPage, outcomes: Sequence[EntryOutcome]) -> None:

@@ -1,0 +1,147 @@
+"""The description of a baseline difference as behavior: the changed actions, and executions that only one version has.
+
+The previous version of a model is the one in the last commit that changed the baseline.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+import quorate
+from quorate.data.errors import InternalError, QuorateError, join_names
+from quorate.data.trace import Trace
+from quorate.language.generated_steps import step_label
+from quorate_reports.cli.faults import load_with_faults
+from quorate_reports.cli.git_revisions import last_changed_revision, open_model
+from quorate_reports.cli.parameter_sweeps import parse_parameters
+from quorate_reports.commands.suite.config import Suite, SuiteEntry, model_file
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.text.wording import pluralize
+
+if TYPE_CHECKING:
+    from quorate.analyses.diff.results import Difference
+
+COMPARISON_SECONDS = 15.0
+"""The time for all comparisons of a run."""
+MAX_COMPARED_STATES = 2_000_000
+
+
+@dataclass(frozen=True)
+class BehaviorChange:
+    """A difference from the baseline in the `checks` of one model, of which the first is the smallest.
+
+    `lines` describe the change without counts. `gained` is a shortest execution of the smallest check that only the new
+    version allows, and `lost` one that only the old version allows. `command` prints the full comparison.
+    """
+
+    checks: tuple[EntryOutcome, ...]
+    lines: tuple[str, ...]
+    gained: Trace | None = None
+    lost: Trace | None = None
+    command: str | None = None
+
+    @property
+    def title(self) -> str:
+        others = len(self.checks) - 1
+        return self.checks[0].entry.name + (f", and {pluralize(others, 'more check')}" if others else "")
+
+    @property
+    def executions(self) -> list[tuple[str, Trace]]:
+        """The executions that were found, each with its heading."""
+        sides = (("Only the new version allows", self.gained), ("Only the old version allows", self.lost))
+        return [(heading, trace) for heading, trace in sides if trace is not None]
+
+
+def describe_changes(outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool]) -> tuple[BehaviorChange, ...]:
+    """Describe the checks that have the expected result but differ from the baseline, with one change per model."""
+    groups: dict[object, list[EntryOutcome]] = {}
+    for outcome in outcomes:
+        if outcome.differences and not outcome.problems and outcome.model is not None:
+            groups.setdefault(_family(outcome, outcomes), []).append(outcome)
+    deadline = time.monotonic() + COMPARISON_SECONDS
+    return tuple(_describe_change(sorted(group, key=_size), deadline, interrupted) for group in groups.values())
+
+
+def _family(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> str:
+    """Identify the most basic class of a model that also changed, because an edit to it changes its subclasses too."""
+    assert outcome.model is not None
+    changed = {other.model.lineage[0] for other in outcomes if other.model and other.differences and not other.problems}
+    return next(cls for cls in reversed(outcome.model.lineage) if cls in changed)
+
+
+def _size(outcome: EntryOutcome) -> tuple[bool, int]:
+    """Order checks by their number of states, with those last whose state space was not fully explored."""
+    counts = outcome.counts
+    assert counts is not None
+    return counts.stopped_early or counts.is_reduced, counts.distinct
+
+
+def _describe_change(
+    checks: Sequence[EntryOutcome], deadline: float, interrupted: Callable[[], bool]
+) -> BehaviorChange:
+    entry = checks[0].entry
+    notes = [f"note: {check.upgrade_note}" for check in checks if check.upgrade_note is not None]
+    facts = list(dict.fromkeys([*notes, *(fact for check in checks for fact in check.changes.facts)]))
+    recounted = list(dict.fromkeys(action for check in checks for action in check.changes.recounted_actions))
+    # Without the old version, the changed actions cannot be told from those that merely run in other states.
+    by_counts = [f"the number of steps changed for {join_names(recounted)}"] if recounted else []
+    change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
+    revision = last_changed_revision(Suite(entry.suite, ()).lock)
+    command = None if revision is None else entry.diff_command(revision)
+    if revision is None:
+        return _with_line(change, "with the model and its baseline in git, this report also shows example executions")
+    is_partial, states = _size(checks[0])
+    if command is None or is_partial:
+        return change
+    change = replace(change, command=command)
+    if states > MAX_COMPARED_STATES:
+        return _with_line(change, f"not compared with commit {revision}: {states:,} states are too many")
+    try:
+        difference, actions = _compare_with_revision(entry, revision, deadline, interrupted)
+    except InternalError:
+        raise
+    except QuorateError as error:
+        reason = "out of time" if time.monotonic() > deadline else error.message
+        return _with_line(change, f"not compared with commit {revision}: {reason}")
+    if difference.same:
+        return _with_line(change, f"the model has the same states and steps as in commit {revision}")
+    lines = (*_changed_parts(difference, actions, revision), *facts)
+    return replace(change, lines=lines, gained=difference.gained.trace, lost=difference.lost.trace)
+
+
+def _with_line(change: BehaviorChange, line: str) -> BehaviorChange:
+    return replace(change, lines=(*change.lines, line))
+
+
+def _compare_with_revision(
+    entry: SuiteEntry, revision: str, deadline: float, interrupted: Callable[[], bool]
+) -> tuple[Difference, list[str]]:
+    """Return the difference of an entry's model from its version in `revision`, and the actions where they diverge."""
+    with contextlib.ExitStack() as stack:
+        spec = f"{revision}:{entry.spec}"
+        old_class = stack.enter_context(open_model(spec, entry.faults, repository=model_file(entry.spec).parent))
+        old, new = (
+            model(**parse_parameters(model, entry.assignments).points[0])
+            for model in (old_class, load_with_faults(entry.spec, entry.faults))
+        )
+        difference = quorate.compare(
+            old,
+            new,
+            max_states=MAX_COMPARED_STATES,
+            interrupted=lambda: interrupted() or time.monotonic() > deadline,
+        )
+        sides = ((new, difference.gained), (old, difference.lost))
+        actions = [step_label(model, action) for model, side in sides for action in side.roots]
+    return difference, list(dict.fromkeys(actions))
+
+
+def _changed_parts(difference: Difference, actions: Sequence[str], revision: str) -> Iterator[str]:
+    yield f"changed since commit {revision}: {join_names(actions) or 'the initial states'}"
+    if difference.gained.trace is None:
+        yield "in this configuration, the new version only removes executions"
+    if difference.lost.trace is None:
+        yield "in this configuration, the new version only adds executions"

@@ -1,0 +1,97 @@
+"""The result of a suite run for GitHub Actions: annotations, and a job summary with diagrams."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from quorate.data.errors import QuorateError, Span, join_names
+from quorate.data.trace import Trace
+from quorate_reports.cli.faults import load_with_faults
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings, stale_message
+from quorate_reports.commands.suite.runner import expand_parameters
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
+from quorate_reports.formats.github import annotation, definition_spans
+from quorate_reports.formats.markdown import code_span, escape_markdown
+from quorate_reports.text.wording import pluralize, trace_headline
+
+MAX_SUMMARY_BYTES = 500_000
+"""Half of GitHub's limit for a job summary, which leaves room for receipts."""
+
+
+def github_annotations(report: SuiteReport) -> Iterator[str]:
+    """Yield an error for each unexpected result, change and stale check, and one notice for all expected violations."""
+    for outcome in report.failures:
+        trace = outcome.counterexample
+        headline = [trace_headline(trace)] if trace is not None and outcome.is_unexpected_violation else []
+        lines = [*headline, *list_findings(outcome), outcome.error, f"reproduce: {outcome.entry.command}"]
+        title = f"{_failure_kind(outcome)}: {outcome.entry.name}"
+        yield annotation("error", "\n".join(filter(None, lines)), title=title, span=_locate(outcome))
+    for change in report.changes:
+        title = f"Behavior changed: {change.title}"
+        yield annotation("error", "\n".join(change.lines), title=title, span=_locate(change.checks[0]))
+    for name in report.stale:
+        yield annotation("error", stale_message(name), title=name)
+    if caught := [outcome.entry.model for outcome in report.outcomes if outcome.is_expected_violation]:
+        message = f"These models fail as the suite expects: {join_names(list(dict.fromkeys(caught)))}"
+        yield annotation("notice", message, title=pluralize(len(caught), "expected violation"))
+
+
+def format_job_summary(report: SuiteReport) -> str:
+    """Return the Markdown report, followed by as many diagrams as fit, with those of unexpected violations first."""
+    summary = format_markdown(report) + "\n"
+    size = len(summary.encode(errors="backslashreplace"))
+    for section in _diagram_sections(report):
+        size += len(section.encode(errors="backslashreplace"))
+        if size > MAX_SUMMARY_BYTES:
+            return f"{summary}\nThe HTML report has further diagrams.\n"
+        summary += section
+    return summary
+
+
+def _diagram_sections(report: SuiteReport) -> Iterator[str]:
+    for outcome in report.failures:
+        if outcome.counterexample is not None:
+            yield _diagram_section(_failure_kind(outcome), outcome, outcome.counterexample)
+    for change in report.changes:
+        for heading, trace in change.executions:
+            yield f"\n**{heading}** ({code_span(change.checks[0].entry.name)})\n\n{_mermaid(trace)}"
+    variants = [(item, item.counterexample) for item in report.outcomes if item.is_expected_violation]
+    for outcome, trace in variants:
+        assert trace is not None
+        yield _diagram_section("Expected violation", outcome, trace)
+
+
+def _diagram_section(kind: str, outcome: EntryOutcome, trace: Trace) -> str:
+    heading = f"\n**{kind}: {code_span(outcome.entry.name)}**: {escape_markdown(trace_headline(trace))}\n\n"
+    if outcome.is_expected_violation:
+        return f"{heading}<details><summary>Diagram</summary>\n\n{_mermaid(trace)}\n</details>\n"
+    return heading + _mermaid(trace)
+
+
+def _mermaid(trace: Trace) -> str:
+    return f"```mermaid\n{sequence_to_mermaid(build_diagram(trace)).rstrip()}\n```\n"
+
+
+def _failure_kind(outcome: EntryOutcome) -> str:
+    if outcome.is_unexpected_violation:
+        return "Unexpected violation"
+    return "Lost proof" if outcome.is_lost_proof else "Unexpected result"
+
+
+def _locate(outcome: EntryOutcome) -> Span | None:
+    """Return the location of the failing code, or else of the violated property, or else of the model."""
+    entry = outcome.entry
+    trace = outcome.counterexample
+    if trace is not None and trace.fault is not None and trace.fault.span is not None:
+        return trace.fault.span
+    if entry.engine == "replay":
+        return None
+    try:
+        model = load_with_faults(entry.spec, entry.faults)
+        spans = definition_spans(model(**expand_parameters(entry, model)[1][0]))
+    except QuorateError:
+        return None
+    name = "" if trace is None else (trace.property or "").partition("(")[0]
+    return spans.get(name) or spans.get("")

@@ -1,0 +1,171 @@
+"""The HTML report of a suite run: the answer, the summary, each check and each counterexample."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from markupsafe import Markup
+
+from quorate.data.trace import Trace
+from quorate_reports.commands.suite.behavior import BehaviorChange
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.trace_drawing import diagram_to_inline_svg
+from quorate_reports.html.traces import TraceView, build_trace_views
+from quorate_reports.text.console import BAD, GOOD, WARN
+from quorate_reports.text.values import printable
+from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, format_duration
+
+REPORT_FILENAME = "test-report.html"
+
+
+@dataclass(frozen=True)
+class TraceFigure:
+    """Template data for a trace that is drawn without the step viewer. The fields match those of `TraceView`."""
+
+    title: str
+    doc: str
+    reasons: tuple[str, ...]
+    is_false: bool
+    drawing: Markup
+
+
+@dataclass(frozen=True)
+class CheckRow:
+    """Template data for one check. `anchor` is the id of the section with its details, or empty."""
+
+    name: str
+    anchor: str
+    style: str
+    verdict: str
+    states: str
+    time: str
+
+
+@dataclass(frozen=True)
+class FailureSection:
+    """Template data for a check with an unexpected result. Only the first trace of a model gets the step `viewer`."""
+
+    anchor: str
+    name: str
+    lines: tuple[str, ...]
+    error: str
+    check_to_add: str
+    command: str
+    viewer: TraceView | None
+    figure: TraceFigure | None
+
+
+@dataclass(frozen=True)
+class ChangeSection:
+    """Template data for a difference from the baseline, with a heading and a figure for each example execution."""
+
+    anchor: str
+    name: str
+    lines: tuple[str, ...]
+    command: str
+    executions: tuple[tuple[str, TraceFigure], ...]
+
+
+@dataclass(frozen=True)
+class VariantSection:
+    """Template data for an expected violation. `bug` is the first paragraph of the variant's docstring."""
+
+    anchor: str
+    name: str
+    bug: str
+    command: str
+    figure: TraceFigure
+
+
+def render_suite_page(report: SuiteReport) -> str:
+    """Render a run as a self-contained HTML page."""
+    # Names are unique only within a suite, and a run can have several.
+    anchors = {id(outcome): f"check-{number}" for number, outcome in enumerate(report.outcomes, start=1)}
+    failures = _failure_sections(report, anchors)
+    changes = [_change_section(change, anchors[id(change.checks[0])]) for change in report.changes]
+    variants = [_variant_section(item, anchors[id(item)]) for item in report.outcomes if item.is_expected_violation]
+    linked = {section.anchor for section in failures} | {section.anchor for section in variants}
+    links = {key: anchor for key, anchor in anchors.items() if anchor in linked}
+    for change, section in zip(report.changes, changes, strict=True):
+        links |= {id(check): section.anchor for check in change.checks}
+    return render_page(
+        "suite.html",
+        script="report.js",
+        title=printable(f"{report.suite}: {report.answer.headline}"),
+        suite=printable(report.suite),
+        headline=printable(report.answer.headline),
+        style_of_answer=report.answer.style,
+        totals=count_checks(report),
+        summary=report.summary,
+        notes=[printable(note) for note in report.notes],
+        failures=failures,
+        changes=changes,
+        variants=variants,
+        checks=[_check_row(outcome, links.get(id(outcome), "")) for outcome in report.outcomes],
+        tones=CSS_CLASSES,
+        marks=VERDICT_MARKS,
+        reproduce=printable(report.reproduce),
+        data=embedded_json({section.viewer.name: section.viewer.data for section in failures if section.viewer}),
+    )
+
+
+def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[FailureSection]:
+    featured = report.featured_failures
+    views = build_trace_views([outcome.counterexample for outcome in featured if outcome.counterexample is not None])
+    viewers = dict(zip(map(id, featured), views, strict=True))
+    sections = []
+    for outcome in report.failures:
+        viewer = viewers.get(id(outcome))
+        trace = outcome.counterexample
+        section = FailureSection(
+            anchor=anchors[id(outcome)],
+            name=printable(outcome.entry.name),
+            lines=_printable_lines(list_findings(outcome)),
+            error="\n".join(_printable_lines((outcome.error or "").splitlines())),
+            check_to_add="\n".join(_printable_lines((outcome.check_to_add or "").splitlines())),
+            command=printable(outcome.entry.command),
+            viewer=viewer,
+            figure=None if trace is None or viewer is not None else _figure(trace),
+        )
+        sections.append(section)
+    return sections
+
+
+def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
+    executions = tuple((heading, _figure(trace)) for heading, trace in change.executions)
+    lines = _printable_lines(change.lines)
+    return ChangeSection(
+        f"{anchor}-change", printable(change.title), lines, printable(change.command or ""), executions
+    )
+
+
+def _variant_section(outcome: EntryOutcome, anchor: str) -> VariantSection:
+    assert outcome.counterexample is not None
+    bug = "" if outcome.model is None else outcome.model.doc
+    entry = outcome.entry
+    return VariantSection(
+        anchor, printable(entry.model), bug, printable(entry.command), _figure(outcome.counterexample)
+    )
+
+
+def _figure(trace: Trace) -> TraceFigure:
+    diagram = build_diagram(trace)
+    return TraceFigure(diagram.headline, diagram.doc, diagram.reasons, diagram.is_false, diagram_to_inline_svg(diagram))
+
+
+def _check_row(outcome: EntryOutcome, anchor: str) -> CheckRow:
+    if outcome.is_as_expected:
+        style = GOOD
+    else:
+        style = BAD if outcome.is_unexpected_violation or outcome.error else WARN
+    states = "" if outcome.counts is None else f"{outcome.counts.distinct:,}"
+    time = format_duration(outcome.seconds) if outcome.has_run else ""
+    return CheckRow(printable(outcome.entry.name), anchor, style, outcome.label, states, time)
+
+
+def _printable_lines(lines: Sequence[str]) -> tuple[str, ...]:
+    return tuple(map(printable, lines))

@@ -1,0 +1,47 @@
+"""The top-level keys of a suite file that supply what the summary cannot derive from results."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from quorate.data.errors import UsageError, did_you_mean
+from quorate_reports.commands.suite.config_schema import as_list
+
+NOTE_KEYS = ("titles", "assumptions", "not_checked")
+
+
+@dataclass(frozen=True)
+class SuiteNotes:
+    """A suite author's notes: the display `titles` of highlighted properties, the main `assumptions` of the models,
+    and what is `not_checked`."""
+
+    titles: Mapping[str, str] = field(default_factory=dict)
+    assumptions: tuple[str, ...] = ()
+    not_checked: tuple[str, ...] = ()
+
+
+def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> SuiteNotes:
+    """Parse the notes of the suite file `path`, whose content is `data`. Raises UsageError for an invalid value."""
+    titles = data.get("titles", {})
+    if not isinstance(titles, dict) or not all(map(_is_phrase, titles.values())):
+        hint = 'write titles = { agreement = "Paxos agreement" }'
+        raise UsageError(f"{path}: titles must map property names to nonempty strings", hint=hint)
+    for name in titles:
+        if name not in highlight:
+            hint = did_you_mean(name, highlight) or "add it to `highlight`"
+            raise UsageError(f"{path}: {name} has a title, but is not highlighted", hint=hint)
+    return SuiteNotes(titles, _parse_phrases(path, data, "assumptions"), _parse_phrases(path, data, "not_checked"))
+
+
+def _parse_phrases(path: Path, data: Mapping[str, Any], key: str) -> tuple[str, ...]:
+    phrases = as_list(data.get(key, []))
+    if not all(map(_is_phrase, phrases)):
+        raise UsageError(f"{path}: {key} must be a list of nonempty strings", hint=f'write {key} = ["a short phrase"]')
+    return tuple(phrases)
+
+
+def _is_phrase(value: Any) -> bool:
+    return isinstance(value, str) and bool(value.strip())

@@ -1,0 +1,126 @@
+"""The summary of a suite run: the strongest verdict on each property, with its scope and assumptions."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
+from quorate_reports.commands.suite.config import Suite
+from quorate_reports.commands.suite.evidence import Evidence, Finding, Strength
+from quorate_reports.commands.suite.model_facts import ModelFacts
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.text.properties import LIVENESS_KINDS
+from quorate_reports.text.values import printable
+from quorate_reports.text.wording import pluralize
+
+
+@dataclass(frozen=True)
+class SummaryRow:
+    """One line of the summary. `verdict` includes the scope, and `style` is its terminal style."""
+
+    title: str
+    verdict: str
+    style: str
+    assumptions: str
+
+
+@dataclass(frozen=True)
+class RunSummary:
+    """The `rows` on properties, and the `remarks` that follow them: what is not checked, and the variants caught."""
+
+    rows: tuple[SummaryRow, ...]
+    remarks: tuple[str, ...]
+
+
+def summarize(suites: Sequence[Suite], outcomes: Sequence[EntryOutcome]) -> RunSummary:
+    """Summarize a run. Verdicts and scopes come from the results alone; a suite's notes only add to them."""
+    rows: list[SummaryRow] = []
+    omissions = []
+    for suite in suites:
+        # Shipped protocols can share a suite file, so its path does not identify a suite.
+        names = {entry.name for entry in suite.entries}
+        own = [
+            outcome
+            for outcome in outcomes
+            if outcome.entry.suite == suite.path and (outcome.entry.name in names or outcome.check_to_add)
+        ]
+        correct = [outcome for outcome in own if outcome.entry.verdict != "violated"]
+        rows += _rows(_collect_evidence(correct))
+        if topics := _not_checked(correct):
+            omissions.append(f"Not checked{f' in {suite.name}' if len(suites) > 1 else ''}: {', '.join(topics)}")
+    return RunSummary(tuple(rows), tuple(map(printable, [*omissions, *_count_variants(outcomes)])))
+
+
+def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[Evidence]:
+    """Group the results by model and property, keeping the highlighted and the violated properties."""
+    groups: dict[tuple[str, str], list[Finding]] = {}
+    for outcome in outcomes:
+        for item in outcome.properties if outcome.model is not None else ():
+            assert outcome.model is not None
+            # The instances of a per-node property share one line.
+            name = item.name.partition("(")[0]
+            groups.setdefault((outcome.model.lineage[0], name), []).append(Finding(outcome, item))
+    evidence = [Evidence(name, tuple(findings)) for (_, name), findings in groups.items()]
+    listed = [item for item in evidence if _is_listed(item)]
+    return [item for item in listed if not any(_is_represented_by(item, other) for other in listed)]
+
+
+def _is_listed(evidence: Evidence) -> bool:
+    highlights = [finding.outcome.entry.highlight for finding in evidence.findings]
+    if evidence.strength is Strength.VIOLATED or any(evidence.name in highlight for highlight in highlights):
+        return True
+    return not all(highlights) and evidence.findings[0].result.kind != "reachable"
+
+
+def _is_represented_by(evidence: Evidence, other: Evidence) -> bool:
+    """Return True if `other` concerns a base class, and the subclass adds neither a stronger verdict nor bad news."""
+    if other.name != evidence.name or other.model.lineage[0] not in evidence.model.lineage[1:]:
+        return False
+    if evidence.strength is Strength.VIOLATED:
+        return other.strength is Strength.VIOLATED
+    return evidence.strength <= other.strength and (evidence.is_settled or not other.is_settled)
+
+
+def _rows(evidence: Sequence[Evidence]) -> Iterator[SummaryRow]:
+    """Yield a row per highlighted property. A model's other properties share a row if their verdicts are the same."""
+    labels = _model_labels(evidence)
+    lines_per_property = Counter(item.name for item in evidence)
+    groups: dict[tuple[str, str, str, str, str], list[Evidence]] = {}
+    for item in evidence:
+        has_own_row = item.name in item.entry.highlight or item.strength is Strength.VIOLATED
+        key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
+        groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
+    for (label, _, verdict, style, assumptions), (first, *others) in groups.items():
+        title = f"{label}, {len(others) + 1} properties" if others else f"{label} {first.name}"
+        if custom := first.entry.notes.titles.get(first.name):
+            title = custom if lines_per_property[first.name] == 1 else f"{custom} ({label})"
+        yield SummaryRow(printable(title), printable(verdict), style, printable(assumptions))
+
+
+def _model_labels(evidence: Sequence[Evidence]) -> dict[str, str]:
+    """Label each model by its class name, or by its path if two models have the same name."""
+    by_class: dict[str, tuple[ModelFacts, str]] = {
+        item.model.lineage[0]: (item.model, Path(item.entry.spec).as_posix()) for item in evidence
+    }
+    uses = Counter(model.name for model, _ in by_class.values())
+    return {key: model.name if uses[model.name] == 1 else spec for key, (model, spec) in by_class.items()}
+
+
+def _not_checked(outcomes: Sequence[EntryOutcome]) -> list[str]:
+    """Return the topics that the suite's author lists, preceded by progress if no check has a liveness property."""
+    results = [item for outcome in outcomes for item in outcome.properties]
+    has_liveness = any(item.kind in LIVENESS_KINDS for item in results)
+    has_passed = any(isinstance(item.verdict, Holds | HoldsWithinBounds | Proved) for item in results)
+    topics = ["progress"] if has_passed and not has_liveness else []
+    topics += [topic for outcome in outcomes for topic in outcome.entry.notes.not_checked]
+    return list(dict.fromkeys(topics))
+
+
+def _count_variants(outcomes: Sequence[EntryOutcome]) -> Iterator[str]:
+    variants = [outcome for outcome in outcomes if outcome.entry.verdict == "violated" and outcome.has_run]
+    if variants:
+        caught = sum(outcome.is_expected_violation for outcome in variants)
+        yield f"{caught} of {pluralize(len(variants), 'broken variant')} caught"
