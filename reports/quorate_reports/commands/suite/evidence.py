@@ -180,10 +180,13 @@ def _describe_no_evidence(findings: Sequence[Finding]) -> str:
 
 def _describe_instances(models: Sequence[ModelFacts]) -> str:
     """Describe the sizes and integer parameters of some instances: `on 3 nodes with max_version=2`."""
-    configurations = {(*model.nodes.values(), *model.numbers.values()) for model in models}
-    values = {name: {model.numbers[name] for model in models} for name in models[0].numbers}
-    varying = sum(len(options) > 1 for options in values.values())
-    varying += sum(len({model.nodes[name] for model in models}) > 1 for name in models[0].nodes)
+    configurations = {(model.size, *model.numbers.values()) for model in models}
+    values: dict[str, set[int]] = {}
+    for model in models:
+        # Injected faults add parameters to some instances.
+        for name, value in model.numbers.items():
+            values.setdefault(name, set()).add(value)
+    varying = sum(len(options) > 1 for options in (*values.values(), {model.size for model in models}))
     if values and varying > 1:
         # Ranges would suggest that every combination was searched.
         largest = format_parameters({name: max(options) for name, options in values.items()})
@@ -196,12 +199,12 @@ def _describe_instances(models: Sequence[ModelFacts]) -> str:
 
 
 def _describe_nodes(models: Sequence[ModelFacts]) -> str:
-    """Describe the node counts of some instances, as in `on 2 to 4 servers`, or return "" if there are no nodes."""
-    phrases = []
-    for name in models[0].nodes:
-        counts = {model.nodes[name] for model in models}
-        phrases.append(f"{name}=1" if counts == {1} else f"{_format_values(counts)} {plural_node_name(name)}")
-    return f"on {join_names(phrases)}" if phrases else ""
+    """Describe the sizes of some instances, as in `on 2 to 4 servers`, or return "" if the model has no nodes."""
+    name = models[0].nodes
+    sizes = {model.size for model in models}
+    if name is None:
+        return ""
+    return f"for {name}=1" if sizes == {1} else f"on {_format_values(sizes)} {plural_node_name(name)}"
 
 
 def _format_values(values: set[int]) -> str:

@@ -19,14 +19,15 @@ class ModelFacts:
     """A description of a model instance.
 
     `lineage` identifies the model's class, followed by its base classes. `doc` is the first paragraph of the class's
-    own docstring, which for a broken variant describes the bug. `nodes` has the size of each node type, under the name
-    of its parameter if it has one. `numbers` has the values of the other integer parameters.
+    own docstring, which for a broken variant describes the bug. `nodes` names the first node type, or the parameter
+    that sets its size, and `size` is that size. `numbers` has the other sizes and integer parameters.
     """
 
     name: str
     lineage: tuple[str, ...]
     doc: str
-    nodes: Mapping[str, int]
+    nodes: str | None
+    size: int
     numbers: Mapping[str, int]
 
 
@@ -34,16 +35,16 @@ def describe_model(entry: SuiteEntry, instance: Model) -> ModelFacts:
     """Describe the instance that an entry checks."""
     # With injected faults, the instance belongs to a generated subclass.
     model = find_model(entry.spec) if entry.faults else type(instance)
-    nodes = {
+    sizes = {
         str(declared.n) if isinstance(declared.n, Param) else name: len(getattr(instance, name))
         for name, declared in instance._declared.items()
         if isinstance(declared, Node) and not isinstance(declared, Party)
     }
-    numbers = {
-        name: value for name, value in instance.parameter_values.items() if type(value) is int and name not in nodes
-    }
+    numbers = {name: value for name, value in instance.parameter_values.items() if type(value) is int} | sizes
+    nodes = next(iter(sizes), None)
+    size = 0 if nodes is None else numbers.pop(nodes)
     lineage = tuple(map(_class_identity, user_classes(model)))
-    return ModelFacts(model.__name__, lineage, first_paragraph(model.__doc__ or ""), nodes, numbers)
+    return ModelFacts(model.__name__, lineage, first_paragraph(model.__doc__ or ""), nodes, size, numbers)
 
 
 def _class_identity(cls: type) -> str:

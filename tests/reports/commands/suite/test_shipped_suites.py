@@ -68,7 +68,7 @@ def test_every_shipped_protocol_has_a_suite():
 
 @pytest.mark.slow
 def test_shipped_suites_run_anywhere_and_save_a_diagram_per_variant(quorate):
-    result = quorate("test", "lock-server", "outbox", "lock-server", "--workers", "1")
+    result = quorate("test", "lock-server", "outbox", "lock-server", "--workers", "1", "-v")
     assert result.code == Exit.HOLDS
     diagrams = re.findall(r"^(\S+) .* (\S+\.svg)$", result.out, re.MULTILINE)
     assert [variant for variant, _ in diagrams] == ["lock-server:ImpatientServer", "outbox:SendsAtOnce"]
@@ -111,7 +111,7 @@ def test_each_of_several_suites_is_compared_with_its_own_baseline(project, quora
 
 @pytest.mark.slow
 def test_table_names_model_on_which_highlighted_property_is_proved(project, quorate):
-    rows = [line.split() for line in quorate("test", "--workers", "1").out.splitlines()]
+    rows = [line.split() for line in quorate("test", "--workers", "1", "-v").out.splitlines()]
     assert ["small", "6", "6", "holds", "proved", "on", "counter.py"] in [row[:7] for row in rows]
     assert ["full", "reached"] in rows
     assert ["not_nine", "holds"] in rows
@@ -175,7 +175,7 @@ def test_reproduced_trace_exits_with_violation_code(form, folder, project, quora
 @pytest.mark.slow
 def test_vacuous_highlighted_invariant_is_marked(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
-    rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*").out.splitlines()]
+    rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*", "-v").out.splitlines()]
     assert [row[3] for row in rows if row[:1] == ["small"]] == ["cannot", "holds"]
 
 

@@ -331,7 +331,7 @@ FACTS = BaselineCounts(
     0,
     "0" * 32,
     (1, 3, 5),
-    {"go": (9, 19, 8)},
+    {"go": (9, 19)},
     {"safe": "holds"},
     {"branch: x > 1": "never true"},
 )
@@ -342,16 +342,16 @@ FACTS = BaselineCounts(
     [
         ({"levels": (1, 3, 8), "distinct": 12}, "3 more states at depth 3"),
         ({"levels": (1, 3), "distinct": 4}, "5 fewer states at depth 3"),
-        ({"actions": {"go": (9, 0, 0)}}, "action go no longer fires"),
+        ({"actions": {"go": (9, 0)}}, "action go no longer fires"),
         ({"actions": {}}, "action go was removed"),
-        ({"actions": {"go": (9, 18, 8)}}, "action go: 1 fewer step"),
-        ({"coverage": {}}, "condition branch: x > 1 was removed or is no longer reported as never true"),
+        ({"actions": {"go": (9, 18)}}, "action go: 1 fewer step"),
+        ({"terminal": 1, "coverage": {}}, "condition branch: x > 1 was removed or is no longer reported as never true"),
         (
-            {"coverage": {"branch: x > 1": "never false"}},
+            {"terminal": 1, "coverage": {"branch: x > 1": "never false"}},
             "condition branch: x > 1 changed from never true to never false",
         ),
         (
-            {"coverage": {"branch: x > 1": "never true", "require: y": "never false"}},
+            {"terminal": 1, "coverage": {"branch: x > 1": "never true", "require: y": "never false"}},
             "condition require: y is now never false",
         ),
         ({"digest": "1" * 16}, "the reachable states changed, although their number at each depth did not"),
@@ -388,7 +388,8 @@ def test_junit_has_one_case_per_check_and_counts_failures(suite, quorate):
 def test_github_annotates_each_failed_check(suite, quorate):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", "steps = 3"))
     lines = quorate("test", "--workers", "1", "--format", "github").out.splitlines()
-    assert [line.startswith("::error title=") for line in lines] == [True, False]
+    (error,) = [line for line in lines if line.startswith("::error ")]
+    assert "steps is 2 (expected: 3)" in error
 
 
 def test_markdown_table_lists_failures_first(suite, quorate):

@@ -1,0 +1,280 @@
+"""The three answers of `quorate test`, with its summary, its description of changes and its HTML report."""
+
+import json
+import os
+import re
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate import check
+from quorate.data.errors import Exit
+from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.data.results import ProofResult, PropertyResult, PropertyResults
+from quorate.data.verdict import FairAction, Proved
+from quorate.language.loading.finder import find_model
+from quorate_reports.commands.suite.answer import AnswerKind, FoundBug, decide_answer
+from quorate_reports.commands.suite.config import read_suite
+from quorate_reports.commands.suite.model_facts import describe_model
+from quorate_reports.commands.suite.outcome import build_outcome
+from quorate_reports.commands.suite.runner import run_entry
+from quorate_reports.commands.suite.summary import summarize
+
+MODEL = '''\
+from quorate import Bool, Map, Model, Node, Param, action, invariant, require
+
+
+class Room(Model):
+    guests = Param(2, minimum=1, maximum=64)
+    Guest = Node(guests)
+    inside = Map(Guest, Bool(), init=False)
+
+    @action(g=Guest)
+    def enter(self, g):
+        require(self.is_free())
+        self.inside[g] = True
+
+    @action(g=Guest)
+    def leave(self, g):
+        require(self.inside[g])
+        self.inside[g] = False
+
+    def is_free(self):
+        return not any(self.inside[g] for g in self.Guest)
+
+    @invariant
+    def alone(self):
+        return all(g == h or not (self.inside[g] and self.inside[h]) for g in self.Guest for h in self.Guest)
+
+
+class Pushing(Room):
+    """A guest enters an <occupied> room."""
+
+    def is_free(self):
+        return True
+'''
+SEARCH = '[[check]]\nmodel = "room.py:Room"\nparameters = { guests = "2..4" }\n'
+PROOF = '[[check]]\nmodel = "room.py:Room"\nengine = "prove"\nparameters = { guests = "any" }\n'
+VARIANT = '[[check]]\nmodel = "room.py:Pushing"\nverdict = "violated"\n'
+NOTES = """\
+highlight = ["alone"]
+titles = { alone = "Mutual exclusion" }
+assumptions = ["no crashes"]
+not_checked = ["fire drills"]
+"""
+GUARD = "require(self.is_free())"
+UNSAFE_IN_LARGE_ROOMS = "require(self.is_free() or self.guests > 40)"
+
+
+@pytest.fixture
+def run_suite(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("room.py").write_text(MODEL)
+    Path("quorate.toml").write_text(SEARCH)
+    return lambda *words: quorate("test", "--workers", "1", *words)
+
+
+def edit(old, new):
+    text = Path("room.py").read_text()
+    assert text.count(old) == 1
+    Path("room.py").write_text(text.replace(old, new))
+
+
+def columns(text):
+    return [re.split(r" {3,}", line) for line in text.splitlines()]
+
+
+def commit(folder="."):
+    environment = os.environ | {"GIT_CONFIG_GLOBAL": os.devnull}
+    identity = ["-c", "user.name=Reader", "-c", "user.email=reader@example.org"]
+    for words in (["init", "-q"], ["add", "."], [*identity, "commit", "-q", "-m", "Add the model"]):
+        subprocess.run(["git", *words], check=True, env=environment, cwd=folder)
+
+
+@pytest.mark.slow
+def test_verified_run_prints_only_the_summary_and_saves_a_page(run_suite):
+    Path("quorate.toml").write_text(NOTES + SEARCH + PROOF + VARIANT)
+    result = run_suite()
+    assert result.code == Exit.HOLDS
+    assert result.out.startswith("✓ Verified")
+    assert ["Mutual exclusion", "proved for any size; searched on 2 to 4 guests", "no crashes"] in columns(result.out)
+    assert "Not checked: progress, fire drills\n1 of 1 broken variant caught\n" in result.out
+    assert "guests=3" not in result.out + result.err
+    page = Path(result.out.splitlines()[-1].removeprefix("report: ")).read_text()
+    assert "A guest enters an &lt;occupied&gt; room." in page
+    assert page.count("<svg") == 1
+    assert "room.py:Room -p guests=3" in page
+    assert not re.search(r'(src|href)="(?!#|data:)', page)
+
+
+@pytest.mark.slow
+def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
+    """Regression: an edit that only the proof rejects was reported like a harmless one, with the advice to accept it."""
+    run_suite("--update")
+    baseline = Path("quorate.lock").read_text()
+    Path("quorate.toml").write_text(SEARCH + PROOF + SEARCH.replace('"2..4"', "1"))
+    edit(GUARD, UNSAFE_IN_LARGE_ROOMS)
+    edit("require(self.inside[g])", "require(self.inside[g] and self.guests > 2)")
+    result = run_suite()
+    assert result.code == Exit.INCONCLUSIVE
+    assert "? Undecided" in result.out
+    assert "--update" not in result.out + result.err
+    # The proof at the default size succeeds, and must not pass for one at any size.
+    assert ["Room alone", "proved only on 2 guests; holds on 1 to 4 guests"] in columns(result.out)
+    Path("quorate.toml").write_text(SEARCH + PROOF)
+    assert run_suite("--update").code == Exit.INCONCLUSIVE
+    assert Path("quorate.lock").read_text() == baseline
+
+
+@pytest.mark.slow
+def test_bug_hunt_turns_undecided_into_broken(run_suite):
+    Path("quorate.toml").write_text(PROOF)
+    edit(GUARD, UNSAFE_IN_LARGE_ROOMS)
+    (entry,) = read_suite(Path("quorate.toml")).entries
+    lost = run_entry(entry)
+    assert decide_answer([lost], hunt=lambda outcome: None).kind is AnswerKind.UNDECIDED
+    search = replace(entry, engine="check", parameters={"guests": "41"})
+    bug = FoundBug(search, check(find_model("room.py:Room")(guests=41)), "[[check]]")
+    answer = decide_answer([lost], hunt=lambda outcome: bug)
+    assert (answer.kind, answer.exit_code) == (AnswerKind.BROKEN, Exit.SAFETY)
+    assert answer.outcomes[-1].check_to_add == "[[check]]"
+
+
+def test_violation_is_broken_and_skips_the_proof(run_suite):
+    Path("quorate.toml").write_text(PROOF + SEARCH.replace('"2..4"', "2"))
+    edit(GUARD, "pass")
+    report = json.loads(run_suite("--format", "json").out)
+    assert (report["answer"], report["exit_code"]) == ("broken", Exit.SAFETY)
+    assert [item["verdict"] for item in report["checks"]] == ["not run", "violated"]
+
+
+@pytest.mark.slow
+def test_github_report_tells_expected_violations_from_real_ones(run_suite, monkeypatch):
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", "summary.md")
+    Path("quorate.toml").write_text(SEARCH.replace('"2..4"', "2") + VARIANT)
+    edit(GUARD, "pass")
+    result = run_suite("--format", "github")
+    error, notice = [line for line in result.out.splitlines() if line.startswith(("::error", "::notice"))]
+    line = 1 + MODEL.splitlines().index("    def alone(self):")
+    assert error.startswith(f"::error file=room.py,line={line},")
+    assert "Pushing" in notice
+    assert "--update" not in result.out
+    assert re.findall(r"^\*\*(\w+ violation): `(\S+?)[ `]", Path("summary.md").read_text(), re.MULTILINE) == [
+        ("Unexpected violation", "room.py:Room"),
+        ("Expected violation", "room.py:Pushing"),
+    ]
+
+
+@pytest.mark.slow
+def test_changed_behavior_shows_an_execution_of_each_version(run_suite, quorate, monkeypatch):
+    run_suite("--update")
+    # Instead of leaving the room empty, a guest hands it to another guest.
+    edit("@action(g=Guest)\n    def leave(self, g):", "@action(g=Guest, h=Guest)\n    def leave(self, g, h):")
+    edit("self.inside[g] = False", "require(g != h)\n        self.inside[g] = False\n        self.inside[h] = True")
+    edited = Path("room.py").read_text()
+    without_git = run_suite()
+    assert without_git.code == Exit.VACUOUS
+    assert "the number of steps changed for leave" in without_git.out
+    assert "more steps" not in without_git.out
+    assert "action leave: 3 more steps" in run_suite("-v").out
+
+    Path("room.py").write_text(MODEL)
+    commit()
+    Path("room.py").write_text(edited)
+    suite = Path.cwd()
+    monkeypatch.chdir(suite.parent)
+    result = run_suite(suite, "--out", suite / "out")
+    assert result.code == Exit.VACUOUS
+    assert re.search(r"changed since commit \w+: leave\n", result.out)
+    gained, lost = result.out.split("Only the new version allows")[1].split("Only the old version allows")
+    assert "2  leave(g=g1, h=g2)" in gained
+    assert "2  leave(g1)" in lost
+    assert "✓ Verified" in lost
+    assert "--update" in lost
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("require(self.inside[g])", "require(self.inside[g])\n        require(self.guests > 0)"),
+        (GUARD, "within(not self.inside[g])\n        require(self.is_free())"),
+    ],
+    ids=["coverage", "pruned steps"],
+)
+def test_edit_that_changes_no_state_or_step_passes(run_suite, old, new):
+    """Regression: a rewritten condition changed the coverage, which counted as a change of behavior."""
+    Path("quorate.toml").write_text(SEARCH.replace('"2..4"', "3"))
+    edit("require\n", "require, within\n")
+    # This bound prunes steps before and after the edit, so the verdict stays the same.
+    edit("self.inside[g] = False", "within(self.guests < 3)\n        self.inside[g] = False")
+    run_suite("--update")
+    baseline = Path("quorate.lock").read_text()
+    edit(old, new)
+    assert run_suite().code == Exit.HOLDS
+    run_suite("--update")
+    assert Path("quorate.lock").read_text() != baseline
+
+
+CHAIN = """\
+from quorate import Bool, Model, action, invariant, require
+
+
+class Chain(Model):
+    a = Bool(init=False)
+    b = Bool(init=False)
+    c = Bool(init=False)
+
+    @action
+    def first(self):
+        self.a = True
+
+    @action
+    def second(self):
+        require(self.a)
+        self.b = True
+
+    @action
+    def third(self):
+        require(self.b)
+        self.c = True
+
+    @invariant
+    def in_order(self):
+        return self.a or not self.c
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("verdict", "code"), [("proved", Exit.HOLDS), ("inconclusive", Exit.INCONCLUSIVE)])
+def test_proof_has_the_verdict_of_its_command(run_suite, quorate, verdict, code):
+    """Regression: `quorate prove` inferred the missing lemma, but the suite did not."""
+    Path("chain.py").write_text(CHAIN)
+    Path("quorate.toml").write_text(f'[[check]]\nmodel = "chain.py"\nengine = "prove"\nverdict = "{verdict}"\n')
+    assert run_suite().code == Exit.HOLDS
+    (entry,) = read_suite(Path("quorate.toml")).entries
+    assert quorate(*entry.command.split()[1:], "--workers", "1").code == code
+
+
+def test_summary_of_a_liveness_proof(run_suite):
+    Path("quorate.toml").write_text(PROOF)
+    suite = read_suite(Path("quorate.toml"))
+    scope = ProofScope(free=(ParameterRange("guests", 1, None, is_node_count=True),))
+    item = PropertyResult("gets_in", "leads_to", Proved(), fairness=(FairAction("enter", "strong"),))
+    result = ProofResult("Room", {}, ("guests",), Proved(), PropertyResults([item]), (), 0.0, scope=scope)
+    (entry,) = suite.entries
+    summary = summarize([suite], [build_outcome(entry, result, None, describe_model(entry, find_model(entry.spec)()))])
+    assert [(row.verdict, row.assumptions) for row in summary.rows] == [("proved for any size", "strong fairness")]
+    assert summary.remarks == ()
+
+
+@pytest.mark.parametrize(
+    "line", ['titles = "Room"', 'titles = { alone = "Room" }', "assumptions = [1]", 'not_checked = [""]']
+)
+def test_invalid_note_is_rejected(run_suite, line):
+    Path("quorate.toml").write_text(f"{line}\n{SEARCH}")
+    result = run_suite()
+    assert result.code == Exit.USAGE
+    assert "help: " in result.err
