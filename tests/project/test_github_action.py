@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.data.errors import Exit
+
 yaml = pytest.importorskip("yaml")
 
 SUMMARY_LIMIT = 1024 * 1024
@@ -53,6 +55,21 @@ def test_counterexample_diagram_appears_in_job_summary(run_action, quorate):
     assert "charged_once" in done.stdout
     assert "fails after 5 steps" in markdown
     assert "```mermaid\nsequenceDiagram" in markdown
+    assert "\n::error file=jobs.py," in done.stdout
+    assert "**Unexpected violation: `jobs.py`**" in markdown
+
+
+@pytest.mark.parametrize(
+    ("suite", "receipts", "worst"), [(12, "10", 12), (10, "12\n20", 12), (0, "20\n10\n0", 20), (12, "137\n255", 137)]
+)
+def test_exit_code_is_the_most_severe_one(run_action, suite, receipts, worst):
+    """Regression: a receipt's exit code replaced the suite's."""
+    install_fake_quorate(f'if [ "$1" = test ]; then exit {suite}; fi; exit "$2"')
+    assert run_action(receipts)[0].returncode == worst
+
+
+def test_exit_codes_are_ranked_as_in_the_checker(repository):
+    assert " ".join(str(code.value) for code in reversed(Exit)) in (repository / "action.yml").read_text()
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""The abridged output in the README demo and the regression testing guide is a subsequence of the real output."""
+"""The README shows the whole output of the demo, and the regression testing guide a subsequence of its output."""
 
 import os
 import re
@@ -14,8 +14,8 @@ pytestmark = pytest.mark.slow
 
 
 def normalized(text):
-    """Return the nonblank lines of the output, without timings, ellipses or column padding."""
-    untimed = re.sub(r"\b[\d.]+ (ms|s)\b", "", text)
+    """Return the nonblank lines of the output, without timings, hashes, ellipses or column padding."""
+    untimed = re.sub(r"\b[\d.]+ (ms|s|min)\b|(?<=commit )[0-9a-f]{7,}", "", text)
     return [" ".join(line.split()) for line in untimed.splitlines() if line.strip() not in ("", "…")]
 
 
@@ -29,9 +29,11 @@ def test_readme_demo_output_is_current(quorate, repository):
     (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
     result = quorate("test", "raft", "paxos", "gossip")
     assert result.code == 0
-    assert_abridges(shown, result.out)
+    assert normalized(shown) == normalized(result.out)
+    assert len(result.out.splitlines()) <= 30
 
 
+@pytest.mark.full
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
     for name in ("AUTHOR", "COMMITTER"):
         monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")
@@ -40,7 +42,9 @@ def test_regression_testing_guide_output_is_current(quorate, repository, monkeyp
     codes = []
     for language, body in BLOCK.findall((repository / "docs/how-to/regression-test.md").read_text()):
         if language == "diff":
-            old, new = (line[1:] for line in body.splitlines())
+            lines = body.splitlines()
+            old = "\n".join(line[1:] for line in lines if not line.startswith("+"))
+            new = "\n".join(line[1:] for line in lines if not line.startswith("-"))
             file = Path("raft/replication.py")
             assert file.read_text().count(old) == 1
             file.write_text(file.read_text().replace(old, new))
@@ -54,6 +58,6 @@ def test_regression_testing_guide_output_is_current(quorate, repository, monkeyp
                 subprocess.run([program, *words], check=True)
             else:
                 result = quorate(*words)
-                codes.append((words[0], result.code))
+                codes.append(result.code)
                 assert_abridges(shown, result.out)
-    assert [code for command, code in codes if command != "diff"] == [0, 10, 0, 12]
+    assert codes == [0, 10, 0, 12, 20]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import fnmatch
 import json
-import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -38,7 +37,7 @@ from quorate_reports.commands.suite.scheduler import run_entries
 from quorate_reports.commands.suite.shipped import resolve_suite
 from quorate_reports.commands.suite.summary import summarize
 from quorate_reports.commands.suite.text import SuiteTextWriter
-from quorate_reports.text.console import BAD, WARN, TextPage
+from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.wording import pluralize
 
 BIG_SIZE = "big"
@@ -234,29 +233,15 @@ class TestCommand:
             case "junit":
                 self.page.verbatim(format_junit(report))
             case "github":
-                self._write_for_github(report, text)
+                from quorate_reports.commands.suite.github import write_for_github
+
+                write_for_github(report, text)
             case "markdown":
                 self.page.verbatim(format_markdown(report))
             case "text":
                 text.write(report)
             case _:
                 assert_never(self.options.format)
-
-    def _write_for_github(self, report: SuiteReport, text: SuiteTextWriter) -> None:
-        """Write the text report and the annotations, and append to the job summary if GitHub provides one."""
-        from quorate_reports.commands.suite.github import format_job_summary, github_annotations
-        from quorate_reports.formats.github import suspend_workflow_commands
-
-        with suspend_workflow_commands(self.page):
-            text.write(report)
-        for line in github_annotations(report):
-            self.page.verbatim(line)
-        if path := os.environ.get("GITHUB_STEP_SUMMARY"):
-            try:
-                with Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file:
-                    file.write(format_job_summary(report))
-            except OSError as error:
-                self.errors.line(("error: ", BAD), f"{path} cannot be written: {error.strerror}", wraps=False)
 
     def _update_baseline(
         self, suite: Suite, baseline: Baseline, outcomes: Sequence[EntryOutcome], answer: SuiteAnswer

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
+from pathlib import Path
 
 from quorate.data.errors import QuorateError, Span, join_names
 from quorate.data.trace import Trace
@@ -10,14 +12,30 @@ from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings, stale_message
 from quorate_reports.commands.suite.runner import expand_parameters
+from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
-from quorate_reports.formats.github import annotation, definition_spans
+from quorate_reports.formats.github import annotation, definition_spans, suspend_workflow_commands
 from quorate_reports.formats.markdown import code_span, escape_markdown
+from quorate_reports.text.console import BAD
 from quorate_reports.text.wording import pluralize, trace_headline
 
 MAX_SUMMARY_BYTES = 500_000
 """Half of GitHub's limit for a job summary, which leaves room for receipts."""
+
+
+def write_for_github(report: SuiteReport, text: SuiteTextWriter) -> None:
+    """Write the text report and the annotations, and append to the job summary if GitHub provides one."""
+    with suspend_workflow_commands(text.page):
+        text.write(report)
+    for line in github_annotations(report):
+        text.page.verbatim(line)
+    if path := os.environ.get("GITHUB_STEP_SUMMARY"):
+        try:
+            with Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file:
+                file.write(format_job_summary(report))
+        except OSError as error:
+            text.errors.line(("error: ", BAD), f"{path} cannot be written: {error.strerror}", wraps=False)
 
 
 def github_annotations(report: SuiteReport) -> Iterator[str]:

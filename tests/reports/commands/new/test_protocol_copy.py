@@ -30,6 +30,14 @@ def test_protocol_copy_is_self_contained(name, tmp_path):
         assert not [base for base in model.__mro__ if base.__module__.startswith("quorate_models")]
 
 
+def test_copy_of_raft_has_the_proof_with_its_lemmas_and_history():
+    files = {str(path): text for path, text in protocol_files("raft").items()}
+    suite = tomllib.loads(files["quorate.toml"])
+    assert [check["parameters"]["servers"] for check in suite["check"] if check.get("engine") == "prove"] == ["any"]
+    assert "progress" in suite["not_checked"]
+    assert {"raft/history.py", "invariants/raft_safety_lemmas.py"} <= files.keys()
+
+
 @pytest.mark.slow
 def test_suite_detects_bug_introduced_in_copy(quorate):
     assert quorate("new", "mine", "--like", "lock-server").code == Exit.HOLDS

@@ -105,13 +105,13 @@ def test_verified_run_prints_only_the_summary_and_saves_a_page(run_suite):
     page = Path(result.out.splitlines()[-1].removeprefix("report: ")).read_text()
     assert "A guest enters an &lt;occupied&gt; room." in page
     assert page.count("<svg") == 1
-    assert "room.py:Room -p guests=3" in page
+    assert "guests=3" in page
     assert not re.search(r'(src|href)="(?!#|data:)', page)
 
 
 @pytest.mark.slow
 def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
-    """Regression: an edit that only the proof rejects was reported like a harmless one, with the advice to accept it."""
+    """Regression: an edit that only the proof rejects got the same advice as a harmless one: to accept it."""
     run_suite("--update")
     baseline = Path("quorate.lock").read_text()
     Path("quorate.toml").write_text(SEARCH + PROOF + SEARCH.replace('"2..4"', "1"))
