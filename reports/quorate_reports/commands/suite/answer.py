@@ -117,7 +117,7 @@ def _classify(outcomes: Sequence[EntryOutcome], has_stale_checks: bool) -> tuple
 
 def _describe_violations(violations: Sequence[EntryOutcome]) -> str:
     traces = [outcome.counterexample for outcome in violations if outcome.entry.engine != "sequence"]
-    labels = list(dict.fromkeys(failure_label(trace) for trace in traces if trace is not None))
+    labels = sorted({failure_label(trace) for trace in traces if trace is not None})
     if not labels:
         return f"{pluralize(len(violations), 'scenario')} failed"
     return f"found {'a counterexample' if len(labels) == 1 else 'counterexamples'} ({join_names(labels)})"

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from quorate.analyses.diff.results import Difference
 
 COMPARISON_SECONDS = 15.0
-"""The time for all comparisons of a run."""
+"""The CPU time for all comparisons of a run. Unlike wall time, it does not depend on the machine's load."""
 MAX_COMPARED_STATES = 2_000_000
 
 
@@ -62,7 +62,7 @@ def describe_changes(outcomes: Sequence[EntryOutcome], interrupted: Callable[[],
     for outcome in outcomes:
         if outcome.differences and not outcome.problems and outcome.model is not None:
             groups.setdefault(_family(outcome, outcomes), []).append(outcome)
-    deadline = time.monotonic() + COMPARISON_SECONDS
+    deadline = time.process_time() + COMPARISON_SECONDS
     return tuple(_describe_change(sorted(group, key=_size), deadline, interrupted) for group in groups.values())
 
 
@@ -105,7 +105,7 @@ def _describe_change(
     except InternalError:
         raise
     except QuorateError as error:
-        reason = "out of time" if time.monotonic() > deadline else error.message
+        reason = "out of time" if time.process_time() > deadline else error.message
         return _with_line(change, f"not compared with commit {revision}: {reason}")
     if difference.same:
         return _with_line(change, f"the model has the same states and steps as in commit {revision}")
@@ -132,7 +132,7 @@ def _compare_with_revision(
             old,
             new,
             max_states=MAX_COMPARED_STATES,
-            interrupted=lambda: interrupted() or time.monotonic() > deadline,
+            interrupted=lambda: interrupted() or time.process_time() > deadline,
         )
         sides = ((new, difference.gained), (old, difference.lost))
         actions = [step_label(model, action) for model, side in sides for action in side.roots]

@@ -130,7 +130,8 @@ class TestCommand:
         # Next to a counterexample, changes of behavior are only noise. JSON and JUnit list the counts instead.
         shows_changes = answer.kind is not AnswerKind.BROKEN and options.format not in ("json", "junit")
         changes = describe_changes(outcomes, self.interrupted) if shows_changes else ()
-        notes = list(self._baseline_advice(suites, answer, new, stale))
+        notes = [outcome.warning for outcome in outcomes if outcome.warning is not None]
+        notes += self._baseline_advice(suites, answer, new, stale)
         if big:
             notes.append(describe_note(BigChecksSkipped(big)))
         if options.only and len(outcomes) < len(entries):

@@ -67,6 +67,8 @@ class SuiteEntry:
     suite: Path = Path()
     with_digest: bool = True
     """True to compute the digest of the state set, which only a baseline needs."""
+    pinned: tuple[str, ...] = ()
+    """Further `-p` values that hold a proof at the model's defaults. They are not part of the name."""
 
     @property
     def name(self) -> str:
@@ -83,6 +85,7 @@ class SuiteEntry:
         command = self._command_line(
             ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._relative_spec
         )
+        command += "".join(f" -p {shell.quote(assignment)}" for assignment in self.pinned)
         command += self.limit_options
         if self.engine == "prove" and not self.infers_lemmas:
             command += " --k 1"
@@ -91,7 +94,7 @@ class SuiteEntry:
     @property
     def assignments(self) -> tuple[str, ...]:
         """The parameters as values of `-p` options."""
-        return tuple(f"{name}={value}" for name, value in self.parameters.items())
+        return (*(f"{name}={value}" for name, value in self.parameters.items()), *self.pinned)
 
     @property
     def infers_lemmas(self) -> bool:
@@ -112,7 +115,7 @@ class SuiteEntry:
 
     def _command_line(self, args: list[str], model: str, syntax: shell.Shell | None = None) -> str:
         args = [*args, portable_path(model), *(["--faults", str(self.faults)] if self.faults else [])]
-        args += [part for assignment in self.assignments for part in ("-p", assignment)]
+        args += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
         args += [part for name in self.properties for part in ("--only", name)]
         args += [flag for flag, is_set in (("--deadlock", self.deadlock), ("--reduce", self.reduce)) if is_set]
         return shell.join_command(args, syntax)

@@ -62,7 +62,7 @@ class Finding:
 
 
 @dataclass(frozen=True)
-class Evidence:
+class PropertyEvidence:
     """All `findings` on the property `name` of one model."""
 
     name: str
@@ -94,6 +94,8 @@ class Evidence:
     @property
     def assumptions(self) -> list[str]:
         """The kinds of fairness under which the property holds, followed by the assumptions that the suite lists."""
+        if self.strength is Strength.VIOLATED:
+            return []
         strengths = sorted({fair.strength for finding in self.findings for fair in finding.result.fairness})
         return list(dict.fromkeys([*(f"{strength} fairness" for strength in strengths), *self.entry.notes.assumptions]))
 

@@ -64,7 +64,8 @@ class EntryOutcome:
     `problems` lists deviations from the expected result, and `differences` lists deviations from the baseline. `counts`
     is None unless the entry ran a plain check without an `error`. `upgrade_note` names the corrections of Quorate that
     may explain the differences. `proof` is the whole result of a proof. A proof `is_skipped` if a search has already
-    found a violation in its model. `check_to_add` is the `[[check]]` table of a search that the suite lacks.
+    found a violation in its model. `check_to_add` is the `[[check]]` table of a search that the suite lacks. A
+    `warning` qualifies a passing result.
     """
 
     entry: SuiteEntry
@@ -83,6 +84,7 @@ class EntryOutcome:
     model: ModelFacts | None = None
     is_skipped: bool = False
     check_to_add: str | None = None
+    warning: str | None = None
     changes: BaselineChanges = BaselineChanges()
 
     @property

@@ -113,6 +113,7 @@ def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "upgrade_note": outcome.upgrade_note,
+        "warning": outcome.warning,
         "error": outcome.error,
         "trace": None if outcome.counterexample is None else trace_to_data(outcome.counterexample),
     }
@@ -178,7 +179,7 @@ def format_markdown(report: SuiteReport) -> str:
         assumptions = f" ({row.assumptions})" if row.assumptions else ""
         lines.append(f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}")
     changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.changes]
-    lines += [f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes)]
+    lines += [f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes)]
     lines.append("")
     lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
     lines += ["| " + " | ".join(row) + " |" for row in rows]

@@ -13,11 +13,11 @@ from quorate.data.results import Progress
 from quorate.language.params import Constant, constant_to_data
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded_params
-from quorate_reports.commands.prove.defaults import prove_with_defaults
 from quorate_reports.commands.suite.config import SuiteEntry, disambiguate_names, model_file, resolve_spec
 from quorate_reports.commands.suite.config_schema import format_parameter
 from quorate_reports.commands.suite.model_facts import describe_model
 from quorate_reports.commands.suite.outcome import EntryOutcome, baseline_counts, build_outcome
+from quorate_reports.commands.suite.proofs import run_proof
 
 
 def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
@@ -81,7 +81,7 @@ def run_entry(
             case "check":
                 outcome = _run_check(entry, model(**point), interrupted, limits, on_progress)
             case "prove":
-                outcome = _run_proof(entry, model(**point), unbounded, interrupted, solvers)
+                outcome = run_proof(entry, model(**point), unbounded, interrupted, solvers)
             case _:
                 outcome = _run_sequence(entry, model(**point), interrupted, limits, on_progress)
     except QuorateError as error:
@@ -121,22 +121,6 @@ def _run_check(
         )
     counts = replace(baseline_counts(result), corrections=correction_names(build.model))
     return build_outcome(entry, result, counts, describe_model(entry, model))
-
-
-def _run_proof(
-    entry: SuiteEntry, model: Any, unbounded: Sequence[str], interrupted: Callable[[], bool] | None, workers: int
-) -> EntryOutcome:
-    result = prove_with_defaults(
-        model,
-        entry.assignments,
-        unbounded=unbounded,
-        infers_lemmas=entry.infers_lemmas,
-        properties=entry.properties or None,
-        max_time=entry.limits.get("max_time"),
-        workers=workers,
-        interrupted=interrupted,
-    )
-    return build_outcome(entry, result, None, describe_model(entry, model))
 
 
 def _run_sequence(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
 from quorate_reports.commands.suite.config import Suite
-from quorate_reports.commands.suite.evidence import Evidence, Finding, Strength
+from quorate_reports.commands.suite.evidence import Finding, PropertyEvidence, Strength
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.properties import LIVENESS_KINDS
@@ -54,7 +54,7 @@ def summarize(suites: Sequence[Suite], outcomes: Sequence[EntryOutcome]) -> RunS
     return RunSummary(tuple(rows), tuple(map(printable, [*omissions, *_count_variants(outcomes)])))
 
 
-def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[Evidence]:
+def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[PropertyEvidence]:
     """Group the results by model and property, keeping the highlighted and the violated properties."""
     groups: dict[tuple[str, str], list[Finding]] = {}
     for outcome in outcomes:
@@ -63,19 +63,19 @@ def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[Evidence]:
             # The instances of a per-node property share one line.
             name = item.name.partition("(")[0]
             groups.setdefault((outcome.model.lineage[0], name), []).append(Finding(outcome, item))
-    evidence = [Evidence(name, tuple(findings)) for (_, name), findings in groups.items()]
+    evidence = [PropertyEvidence(name, tuple(findings)) for (_, name), findings in groups.items()]
     listed = [item for item in evidence if _is_listed(item)]
     return [item for item in listed if not any(_is_represented_by(item, other) for other in listed)]
 
 
-def _is_listed(evidence: Evidence) -> bool:
+def _is_listed(evidence: PropertyEvidence) -> bool:
     highlights = [finding.outcome.entry.highlight for finding in evidence.findings]
     if evidence.strength is Strength.VIOLATED or any(evidence.name in highlight for highlight in highlights):
         return True
     return not all(highlights) and evidence.findings[0].result.kind != "reachable"
 
 
-def _is_represented_by(evidence: Evidence, other: Evidence) -> bool:
+def _is_represented_by(evidence: PropertyEvidence, other: PropertyEvidence) -> bool:
     """Return True if `other` concerns a base class, and the subclass adds neither a stronger verdict nor bad news."""
     if other.name != evidence.name or other.model.lineage[0] not in evidence.model.lineage[1:]:
         return False
@@ -84,11 +84,11 @@ def _is_represented_by(evidence: Evidence, other: Evidence) -> bool:
     return evidence.strength <= other.strength and (evidence.is_settled or not other.is_settled)
 
 
-def _rows(evidence: Sequence[Evidence]) -> Iterator[SummaryRow]:
+def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     """Yield a row per highlighted property. A model's other properties share a row if their verdicts are the same."""
     labels = _model_labels(evidence)
     lines_per_property = Counter(item.name for item in evidence)
-    groups: dict[tuple[str, str, str, str, str], list[Evidence]] = {}
+    groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
     for item in evidence:
         has_own_row = item.name in item.entry.highlight or item.strength is Strength.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
@@ -100,7 +100,7 @@ def _rows(evidence: Sequence[Evidence]) -> Iterator[SummaryRow]:
         yield SummaryRow(printable(title), printable(verdict), style, printable(assumptions))
 
 
-def _model_labels(evidence: Sequence[Evidence]) -> dict[str, str]:
+def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:
     """Label each model by its class name, or by its path if two models have the same name."""
     by_class: dict[str, tuple[ModelFacts, str]] = {
         item.model.lineage[0]: (item.model, Path(item.entry.spec).as_posix()) for item in evidence

@@ -21,6 +21,8 @@ TableRow: TypeAlias = Sequence[Segment]
 RowGroup: TypeAlias = tuple[TableRow, Sequence[TableRow]]
 """A full-width heading, omitted if empty, and the rows below it."""
 BOUNDED_LABEL, VACUOUS_LABEL = "holds*", "cannot fail"
+MAX_ALIGNED_VERDICT = 70
+"""The width up to which verdicts share a column. A longer one would push all assumptions off the screen."""
 LEGEND = {
     BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
     VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
@@ -30,8 +32,9 @@ LEGEND = {
 def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
     """Write one line per row. On a terminal that is too narrow, a row's assumptions move to a second line."""
     title_width = max(text_width(row.title) for row in rows) + 3
-    verdict_width = max(text_width(row.verdict) for row in rows) + 3
-    total_width = title_width + verdict_width + max(text_width(row.assumptions) for row in rows)
+    verdict_widths = [text_width(row.verdict) for row in rows]
+    verdict_width = max((width for width in verdict_widths if width <= MAX_ALIGNED_VERDICT), default=0) + 3
+    total_width = title_width + max(verdict_widths) + 3 + max(text_width(row.assumptions) for row in rows)
     is_narrow = page.stream.isatty() and total_width > page.width
     for row in rows:
         title = row.title + " " * (title_width - text_width(row.title))
@@ -41,7 +44,7 @@ def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
             if row.assumptions:
                 page.line((row.assumptions, DIM), indent=indent, hang=0)
         else:
-            gap = " " * (verdict_width - text_width(row.verdict))
+            gap = " " * max(3, verdict_width - text_width(row.verdict))
             page.line(title, (row.verdict, row.style), gap, (row.assumptions, DIM), wraps=False)
 
 

@@ -258,6 +258,19 @@ def test_proof_has_the_verdict_of_its_command(run_suite, quorate, verdict, code)
     assert quorate(*entry.command.split()[1:], "--workers", "1").code == code
 
 
+@pytest.mark.slow
+def test_proof_requires_only_the_defaults_of_omitted_parameters(run_suite, quorate):
+    """Such a check passed in 1.0.0, although `quorate prove` finds the violation at another size."""
+    Path("quorate.toml").write_text('[[check]]\nmodel = "room.py:Room"\nengine = "prove"\n')
+    edit(GUARD, "require(self.is_free() or self.guests > 2)")
+    (entry,) = read_suite(Path("quorate.toml")).entries
+    outcome = run_entry(entry)
+    assert outcome.is_as_expected
+    assert "alone fails after 2 steps with guests=3" in outcome.warning
+    assert outcome.entry.name == entry.name
+    assert outcome.entry.command == "quorate prove room.py:Room -p guests=2"
+
+
 def test_summary_of_a_liveness_proof(run_suite):
     Path("quorate.toml").write_text(PROOF)
     suite = read_suite(Path("quorate.toml"))

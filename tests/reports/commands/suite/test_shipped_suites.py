@@ -111,7 +111,7 @@ def test_each_of_several_suites_is_compared_with_its_own_baseline(project, quora
 
 @pytest.mark.slow
 def test_table_names_model_on_which_highlighted_property_is_proved(project, quorate):
-    rows = [line.split() for line in quorate("test", "--workers", "1", "-v").out.splitlines()]
+    rows = [line.replace(",", "").split() for line in quorate("test", "--workers", "1", "-v").out.splitlines()]
     assert ["small", "6", "6", "holds", "proved", "on", "counter.py"] in [row[:7] for row in rows]
     assert ["full", "reached"] in rows
     assert ["not_nine", "holds"] in rows
