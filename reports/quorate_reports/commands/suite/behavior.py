@@ -50,6 +50,13 @@ class BehaviorChange:
         return self.checks[0].entry.name + (f", and {pluralize(others, 'more check')}" if others else "")
 
     @property
+    def differs_only_in_last_step(self) -> bool:
+        """True if both executions take the same steps, at least one, before their last."""
+        if self.gained is None or self.lost is None:
+            return False
+        return len(self.lost.steps) > 2 and self.gained.steps[:-1] == self.lost.steps[:-1]
+
+    @property
     def executions(self) -> list[tuple[str, Trace]]:
         """The executions that were found, each with its heading."""
         sides = (("Only the new version allows", self.gained), ("Only the old version allows", self.lost))
@@ -100,6 +107,8 @@ def _describe_change(
     change = replace(change, command=command)
     if states > MAX_COMPARED_STATES:
         return _with_line(change, f"not compared with commit {revision}: {states:,} states are too many")
+    if time.process_time() > deadline:
+        return _with_line(change, f"not compared with commit {revision}: out of time")
     try:
         difference, actions = _compare_with_revision(entry, revision, deadline, interrupted)
     except InternalError:

@@ -20,6 +20,7 @@ from quorate_reports.commands.suite.report import SuiteReport, count_checks, lis
 from quorate_reports.commands.suite.table import write_results, write_summary_rows, write_variants
 from quorate_reports.formats.trace_file import sanitize_file_name
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
+from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headline
@@ -117,7 +118,12 @@ class SuiteTextWriter:
         for heading, trace in change.executions:
             page.blank()
             page.line((f"{heading}:", BOLD), indent=2)
-            write_trace(page, trace)
+            if trace is change.lost and change.differs_only_in_last_step:
+                last = len(trace.steps) - 1
+                page.line((f"{'…':>4}  ", DIM), f"the same {pluralize(last - 1, 'step')}")
+                page.line(step_to_text(trace, last), indent=4 - len(str(last)))
+            else:
+                write_trace(page, trace)
         if change.executions:
             page.blank()
         for check in change.checks if self.verbose else ():

@@ -190,7 +190,7 @@ def test_changed_behavior_shows_an_execution_of_each_version(run_suite, quorate,
     assert re.search(r"changed since commit \w+: leave\n", result.out)
     gained, lost = result.out.split("Only the new version allows")[1].split("Only the old version allows")
     assert "2  leave(g=g1, h=g2)" in gained
-    assert "2  leave(g1)" in lost
+    assert "the same 1 step\n   2  leave(g1)" in lost
     assert "✓ Verified" in lost
     assert "--update" in lost
 
