@@ -75,10 +75,9 @@ def _diagram_sections(report: SuiteReport) -> Iterator[str]:
     for change in report.changes:
         for heading, trace in change.executions:
             yield f"\n**{heading}** ({code_span(change.checks[0].entry.name)})\n\n{_mermaid(trace)}"
-    variants = [(item, item.counterexample) for item in report.outcomes if item.is_expected_violation]
-    for outcome, trace in variants:
-        assert trace is not None
-        yield _diagram_section("Expected violation", outcome, trace)
+    for outcome in report.outcomes:
+        if outcome.is_expected_violation and outcome.counterexample is not None:
+            yield _diagram_section("Expected violation", outcome, outcome.counterexample)
 
 
 def _diagram_section(kind: str, outcome: EntryOutcome, trace: Trace) -> str:

@@ -16,6 +16,7 @@ from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.trace_drawing import diagram_to_inline_svg
 from quorate_reports.html.traces import TraceView, build_trace_views
 from quorate_reports.text.console import BAD, GOOD, WARN
+from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, format_duration
 
@@ -61,13 +62,13 @@ class FailureSection:
 
 @dataclass(frozen=True)
 class ChangeSection:
-    """Template data for a difference from the baseline, with a heading and a figure for each example execution."""
+    """Template data for a difference from the baseline, with the heading, last step and figure of each execution."""
 
     anchor: str
     name: str
     lines: tuple[str, ...]
     command: str
-    executions: tuple[tuple[str, TraceFigure], ...]
+    executions: tuple[tuple[str, str, TraceFigure], ...]
 
 
 @dataclass(frozen=True)
@@ -136,7 +137,10 @@ def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[Fail
 
 
 def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
-    executions = tuple((heading, _figure(trace)) for heading, trace in change.executions)
+    # A diagram draws only some variables, so the step that differs is also given as text.
+    executions = tuple(
+        (heading, step_to_text(trace, len(trace.steps) - 1), _figure(trace)) for heading, trace in change.executions
+    )
     lines = _printable_lines(change.lines)
     return ChangeSection(
         f"{anchor}-change", printable(change.title), lines, printable(change.command or ""), executions

@@ -45,8 +45,7 @@ def run_proof(
     failure = _failure_at_other_values(general.proof, model, omitted) if general.problems and omitted else None
     if failure is None:
         return general
-    values = {**facts.numbers, facts.nodes: facts.size}
-    defaults = {name: values[name] for name in omitted}
+    defaults = {name: facts.size if name == facts.nodes else facts.numbers[name] for name in omitted}
     fixed = attempt(replace(entry, pinned=tuple(f"{name}={value}" for name, value in defaults.items())))
     if fixed.problems:
         return general

@@ -31,7 +31,7 @@ MAX_DIFFERENCES = 8
 
 @dataclass(frozen=True)
 class SuiteTextWriter:
-    """A writer of suite results: violations first, then other failures and changes, and the answer with its summary.
+    """A writer of suite results: changes of behavior, unexpected results, and then the answer with its summary.
 
     Files are saved below `folder`. `verbose` adds the tables of all checks, and the counts that differ from the
     baseline.
@@ -47,10 +47,10 @@ class SuiteTextWriter:
         page = self.page
         # Save these before any unexpected violation, because `quorate show` opens the newest trace.
         variants = self._save_expected_traces(report.outcomes)
-        for outcome in report.failures:
-            self._write_failure(outcome, with_trace=any(outcome is other for other in report.featured_failures))
         for change in report.changes:
             self._write_change(change)
+        for outcome in report.failures:
+            self._write_failure(outcome, with_trace=any(outcome is other for other in report.featured_failures))
         if self.verbose:
             self._write_tables(report, variants)
         for name in report.stale:
