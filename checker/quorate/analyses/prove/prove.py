@@ -23,6 +23,7 @@ from quorate.analyses.prove.history_failures import require_total_history
 from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained_initial_states
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.liveness.request import LivenessOptions, prove_with_liveness, request_liveness
 from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
 from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import TRANSACTION_REFUSAL
@@ -85,6 +86,7 @@ def prove(
     workers: int | None = None,
     explore_time: float = EXPLORE_SECONDS,
     lemma_time: float = 0.0,
+    liveness_time: float = 0.0,
     on_progress: Callable[[str], None] | None = None,
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
@@ -105,11 +107,23 @@ def prove(
     The result lists the bounds that the proofs depend on. `prove` also tries to show that no step fails. If it cannot,
     the result says so, and a failure that a search finds at the given or nearby parameter values is a violation.
 
+    `properties` may also name `eventually`, `always_eventually`, `eventually_always` and `leads_to` properties, which
+    are proved under the model's fairness. Without `properties`, they are tried with a work budget of `liveness_time`
+    seconds and reported in `liveness`, but do not affect the verdict.
+
     Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown name, and InternalError
     if z3 and native Python disagree.
     """
     started, build = time.perf_counter(), as_build(model, cache_dir).with_history()
     model = build.model
+    if (request := request_liveness(build, properties, without, liveness_time)) is not None:
+        prove_safety = partial(
+            prove, build, lemmas=lemmas, unbounded=unbounded, for_any=for_any, k=k, query_time=query_time,
+            max_time=max_time, workers=workers, explore_time=explore_time, lemma_time=lemma_time,
+            on_progress=on_progress,
+        )  # fmt: skip
+        options = LivenessOptions(lemmas, unbounded, for_any, query_time, max_time, lemma_time, on_progress)
+        return prove_with_liveness(request, options, prove_safety, interrupted)
     goals = [prop for prop in select_properties(model, properties, temporal=False) if prop._is_provable]
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)
     # Invariants that are not goals can still serve as hypotheses.

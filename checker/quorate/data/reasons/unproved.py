@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import TypeAlias
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
+from quorate.data.reasons import liveness
 
 
 class NoTimeLeft(Fieldless):
@@ -111,6 +112,7 @@ UnprovedReason: TypeAlias = (
     | NotInductive
     | ProvedForInstance
     | DepthBoundReached
+    | liveness.LivenessReason
 )
 
 
@@ -153,4 +155,5 @@ def describe_reason(reason: UnprovedReason) -> str:
         case DepthBoundReached(depth):
             return f"runs of more than {depth} states were not checked"
         case _:
-            assert_never(reason)
+            # mypy verifies that only the reasons of `liveness` remain.
+            return liveness.describe_reason(reason)

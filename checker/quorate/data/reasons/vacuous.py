@@ -26,6 +26,13 @@ class PremiseNeverTrue:
 
 
 @dataclass(frozen=True)
+class PremiseNotReached:
+    """A proved `leads_to` whose premise, named by `condition`, no search has found to be true."""
+
+    condition: str
+
+
+@dataclass(frozen=True)
 class ActionsProvedDead:
     """A parameterized proof whose invariants also imply that these actions are never enabled."""
 
@@ -91,6 +98,7 @@ class NoInvariant(Fieldless):
 VacuityReason: TypeAlias = (
     NeverReached
     | PremiseNeverTrue
+    | PremiseNotReached
     | ActionsProvedDead
     | NoVerdicts
     | NoInitialState
@@ -105,7 +113,7 @@ VacuityReason: TypeAlias = (
 
 
 def is_fully_vacuous(reason: VacuityReason) -> bool:
-    return not isinstance(reason, NeverReached | PremiseNeverTrue | ActionsProvedDead)
+    return not isinstance(reason, NeverReached | PremiseNeverTrue | PremiseNotReached | ActionsProvedDead)
 
 
 def describe_reason(reason: VacuityReason) -> str:
@@ -114,6 +122,8 @@ def describe_reason(reason: VacuityReason) -> str:
             return f"no reachable state{' within the bounds' if within_bounds else ''} satisfies it"
         case PremiseNeverTrue(condition):
             return f"{condition} is never true"
+        case PremiseNotReached(condition):
+            return f"the proof is vacuous: {condition} is never true in the instances that were searched"
         case ActionsProvedDead(actions):
             return f"the proof is vacuous: {join_names(actions)} can never be taken"
         case NoVerdicts():

@@ -58,6 +58,11 @@ class ParameterizedStep:
     after: list[Value]
     failures: tuple[tuple[int | None, BoolTerm], ...] = ()
     growths: tuple[CapacityCheck, ...] = ()
+    arguments: tuple[Value, ...] = ()
+    pruned: BoolTerm = False
+    """A condition that holds if a `within` prunes the step, with loop variables free."""
+    is_exact: bool = True
+    """False if the transition is over-approximated. Liveness proofs use the fairness of exact steps only."""
 
 
 class ParameterizedExecutor(ParameterizedEvaluator):
@@ -271,14 +276,21 @@ class ParameterizedExecutor(ParameterizedEvaluator):
 
 
 def encode_action(
-    theory: ModelTheory, system: ir.System, number: int, before: list[Value], limits: Mapping[int, int]
+    theory: ModelTheory,
+    system: ir.System,
+    number: int,
+    before: list[Value],
+    limits: Mapping[int, int],
+    arguments: Sequence[Value] | None = None,
 ) -> ParameterizedStep:
-    """Encode the transition of action `number` from the state `before`. Raises CannotEncode if it is unsupported."""
+    """Encode the transition of action `number` from the state `before`, for the given or for arbitrary `arguments`.
+    Raises CannotEncode if it is unsupported."""
     action, name = system.actions[number], f"{system.actions[number].name} {number}"
     executor = ParameterizedExecutor(theory, system, [list(before), before], name, limits)
     preconditions: list[BoolTerm] = []
-    for position, choice in enumerate(action.choices):
-        value = theory.encoding(choice.domain.type).unknown(f"{name}.{choice.name}")
+    if arguments is None:
+        arguments = [theory.encoding(choice.domain.type).unknown(f"{name}.{choice.name}") for choice in action.choices]
+    for position, (choice, value) in enumerate(zip(action.choices, arguments, strict=True)):
         executor.locals[choice.slot] = value
         if isinstance(choice.domain, ir.Elements):
             kind: Any = choice.domain.container.type
@@ -296,4 +308,6 @@ def encode_action(
     executor.exec_block(action.body)
     failures = tuple((site, and_(*preconditions, fails)) for site, fails in executor.failures)
     growths = tuple(replace(growth, reached=and_(*preconditions, growth.reached)) for growth in executor.growths)
-    return ParameterizedStep(and_(*preconditions, executor.running), executor.states[0], failures, growths)
+    step = ParameterizedStep(and_(*preconditions, executor.running), executor.states[0], failures, growths)
+    pruned = and_(*preconditions, executor.pruned)
+    return replace(step, arguments=tuple(arguments), pruned=pruned, is_exact=not executor.abstracted_count)

@@ -1,0 +1,1 @@
+"""Proofs of liveness properties for any number of nodes. `settling.py` has the rule; read it first."""

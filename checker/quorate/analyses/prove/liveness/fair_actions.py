@@ -1,0 +1,144 @@
+"""Exact formulas for the steps of fair actions.
+
+Fairness forces a step only if it is really enabled. An encoding that allows more steps than the model is sound for
+invariants, but here it would prove progress that never happens. Leaving out a fair action is sound.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterator, Sequence
+
+import z3
+
+from quorate.analyses.prove.liveness.solver import LivenessSolver
+from quorate.analyses.prove.parameterized.expressions import _is_enumerable
+from quorate.analyses.prove.parameterized.scalar_encodings import FirstOrderScalar, ValueShape
+from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
+from quorate.analyses.prove.parameterized.values import Value, for_all, free_variables
+from quorate.compiler import ir
+from quorate.data.reasons.liveness import FairnessNotUsed
+from quorate.data.verdict import FairAction
+from quorate.language.actions import Action
+from quorate.language.types import SetType
+from quorate.language.unbounded_int import has_unbounded_int
+from quorate.smt.terms import BoolTerm, and_, implies, not_
+from quorate.smt.values import CannotEncode
+
+StepTest = Callable[[list[Value], list[Value]], BoolTerm]
+"""A condition on the states before and after a step."""
+
+
+class FairStep:
+    """The steps of the fair action with the index `number`. Raises CannotEncode if they have no exact encoding.
+
+    `rivals` are the actions whose steps can satisfy the same fairness constraint, including this one. `arguments` are
+    arbitrary, and distinct from those of `solver.transition`.
+    """
+
+    def __init__(self, solver: LivenessSolver, number: int, declared: Sequence[Action | None]) -> None:
+        action = declared[number]
+        assert action is not None
+        self.solver = solver
+        self.number = number
+        self.name = action.name
+        self.choices = solver.system.actions[number].choices
+        group = action.fair_as or action.name
+        members = {n: other for n, other in enumerate(declared) if other and (other.fair_as or other.name) == group}
+        self.rivals = list(members)
+        self.fairness = FairAction(group, str(action.fair), action.fair_per)
+        if action.fair_filter is not None:
+            raise CannotEncode("`where=` selects only some of its steps")
+        if any((other.fair, other.fair_per) != (action.fair, action.fair_per) for other in members.values()):
+            raise CannotEncode(f"another fairness constraint is also named {group}")
+        if any(has_unbounded_int(choice.domain.type) for choice in self.choices):
+            raise CannotEncode("it has infinitely many arguments")
+        # No action has a space in its name, so these constants differ from all others.
+        self.arguments = [
+            solver.theory.encoding(choice.domain.type).unknown(f"fair step {number}.{choice.name}")
+            for choice in self.choices
+        ]
+        if not all(map(self._can_quantify, self.choices)):
+            raise CannotEncode("a proof cannot quantify over its arguments")
+        self._steps = [(bound, guard, self._encode(solver.before, values)) for bound, guard, values in self._families()]
+        self.only_stutters = self.is_idle(solver.stutters)
+        """The condition that no enabled step changes the state, which for fairness means that none is enabled."""
+
+    def is_useful(self, state: list[Value], is_quiet: StepTest) -> BoolTerm:
+        """Return the condition that the step with `arguments` is enabled in `state`, and is not quiet."""
+        step = self._encode(state, self.arguments)
+        return _closed(and_(step.enabled, not_(is_quiet(state, step.after))))
+
+    def is_idle(self, is_quiet: StepTest) -> BoolTerm:
+        """Return the condition that every enabled step from the state `solver.before` is quiet."""
+        claims = (
+            for_all(bound, implies(and_(guard, step.enabled), is_quiet(self.solver.before, step.after)))
+            for bound, guard, step in self._steps
+        )
+        return _closed(and_(*claims))
+
+    def shares_instance_with(self, rival: int) -> BoolTerm:
+        """Return a condition that holds if `solver.transition(rival)` counts for the same `fair_per` values."""
+        choices = self.solver.system.actions[rival].choices
+        theirs = {
+            c.name: (c.domain.type, v) for c, v in zip(choices, self.solver.transition(rival).arguments, strict=True)
+        }
+        equalities = []
+        for choice, value in zip(self.choices, self.arguments, strict=True):
+            kind, other = theirs.get(choice.name, (None, None))
+            # Values of different types may count as the same, so they give no condition.
+            if choice.name in self.fairness.per and kind == choice.domain.type:
+                equalities.append(self.solver.theory.encoding(choice.domain.type).equal(value, other))
+        return and_(*equalities)
+
+    def _encode(self, state: list[Value], arguments: Sequence[Value]) -> ParameterizedStep:
+        solver = self.solver
+        solver.charge_encoding(solver.system.actions[self.number])
+        step = encode_action(solver.theory, solver.system, self.number, state, {}, arguments)
+        if not step.is_exact:
+            raise CannotEncode("one of its conditions has no exact encoding")
+        return step
+
+    def _families(self) -> Iterator[ValueShape]:
+        """Yield the arguments over bound variables. Constants would not do: the Skolem term of a `max()` in the step
+        must depend on the arguments."""
+        for shapes in itertools.product(*map(self._argument_shapes, self.choices)):
+            bound = [variable for variables, _, _ in shapes for variable in variables]
+            yield bound, and_(*(guard for _, guard, _ in shapes)), [value for _, _, value in shapes]
+
+    def _can_quantify(self, choice: ir.Choice) -> bool:
+        """Return True if each value that a quantifier visits is a real argument, or else disables the step."""
+        return isinstance(choice.domain, ir.Elements) or _is_enumerable(self.solver.theory, choice.domain.type)
+
+    def _argument_shapes(self, choice: ir.Choice) -> list[ValueShape]:
+        kind, theory = choice.domain.type, self.solver.theory
+        shapes: list[ValueShape] = list(theory.encoding(kind).shapes())
+        if isinstance(choice.domain, ir.AllOf) and isinstance(kind, SetType):
+            # z3 does not invent sets, so offer it the empty set and the full one.
+            shapes.append(([], True, lambda item: False))
+            if isinstance(element := theory.encoding(kind.element), FirstOrderScalar):
+                shapes.append(([], True, element.in_range))
+        return shapes
+
+
+def _closed(formula: BoolTerm) -> BoolTerm:
+    """Return the formula, unless a loop variable has escaped into it, where it would stand for any one iteration."""
+    if free_variables(formula):
+        raise CannotEncode("it has a guard inside a comprehension")
+    return formula
+
+
+def find_fair_steps(solver: LivenessSolver) -> tuple[list[FairStep], list[FairnessNotUsed]]:
+    """Return the fair actions that a proof may rely on, and the reason for each of the others."""
+    by_name = {action.name: action for action in solver.model.actions if action.kind != "init" and action.fair}
+    # A handler has one action in the IR for each message type and network.
+    declared = [by_name.get(action.name) for action in solver.system.actions]
+    usable: list[FairStep] = []
+    unused: list[FairnessNotUsed] = []
+    for number, action in enumerate(declared):
+        if action is not None:
+            try:
+                usable.append(FairStep(solver, number, declared))
+            except (CannotEncode, z3.Z3Exception) as error:
+                unused.append(FairnessNotUsed(action.name, str(error)))
+    return usable, list(dict.fromkeys(unused))

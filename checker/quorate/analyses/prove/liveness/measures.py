@@ -1,0 +1,141 @@
+"""Measures: the parts of a state that may move in one direction only. They are derived from the variables' types."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from typing import Any, Literal
+
+import z3
+
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, ite, to_term, variants
+from quorate.language.types import (
+    BagType,
+    BoolType,
+    EnumType,
+    IntType,
+    MapType,
+    NodeType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
+from quorate.language.unbounded_int import has_unbounded_int
+from quorate.smt.terms import BoolTerm, and_, implies, int_lt, not_
+
+Direction = Literal["grows", "shrinks"]
+
+
+@dataclass(frozen=True, eq=False)
+class Measure:
+    """A family of Boolean or integer cells, one for each value of the `bound` variables that satisfies `guard`.
+
+    Every instance of the model has finitely many cells, each with finitely many values. `cell` reads one from a state.
+    `variable` is the index of the variable that the cells belong to, or None if they depend on several. `is_ordered` is
+    False if a cell tests for one value of an enum or node type, so that "grows" would mean nothing to a reader.
+    """
+
+    cell: Callable[[list[Value]], Any]
+    variable: int | None = None
+    bound: tuple[Any, ...] = ()
+    guard: BoolTerm = True
+    is_ordered: bool = True
+
+    def only_moves(self, direction: Direction, old: list[Value], new: list[Value]) -> BoolTerm:
+        """Return the condition that no cell moves against `direction` from the state `old` to the state `new`."""
+        low, high = map(self.cell, (old, new) if direction == "grows" else (new, old))
+        return self._for_all_cells(implies(low, high) if z3.is_bool(to_term(low)) else not_(int_lt(high, low)))
+
+    def is_unchanged(self, old: list[Value], new: list[Value]) -> BoolTerm:
+        return self._for_all_cells(equal_terms(self.cell(old), self.cell(new)))
+
+    def _for_all_cells(self, claim: BoolTerm) -> BoolTerm:
+        return for_all(self.bound, implies(self.guard, claim))
+
+
+@dataclass(frozen=True)
+class _Place:
+    """A part of a variable, for each value of `bound`. `read` returns whether the part exists in a state, as the
+    content of an option may not, and its value. The value is None if the part certainly does not exist."""
+
+    variable: int
+    read: Callable[[list[Value]], tuple[BoolTerm, Value]]
+    bound: tuple[Any, ...] = ()
+    guard: BoolTerm = True
+
+    def part(self, select: Callable[[Value], Value], exists: Callable[[Value], BoolTerm] = lambda _: True) -> _Place:
+        def read(state: list[Value]) -> tuple[BoolTerm, Value]:
+            is_present, value = self.read(state)
+            return (False, None) if value is None else (and_(is_present, exists(value)), select(value))
+
+        return replace(self, read=read)
+
+    def for_each(self, bound: list[Any], guard: BoolTerm) -> _Place:
+        return replace(self, bound=(*self.bound, *bound), guard=and_(self.guard, guard))
+
+    def measure(self, if_absent: bool | int, *, is_ordered: bool = True) -> Measure:
+        def cell(state: list[Value]) -> Any:
+            is_present, value = self.read(state)
+            return if_absent if value is None else ite(is_present, value, if_absent)
+
+        return Measure(cell, self.variable, self.bound, self.guard, is_ordered)
+
+
+def variable_measures(theory: ModelTheory, variable: int, kind: Type) -> list[Measure]:
+    """Return the measures of the variable with this index. One with an unbounded integer has none."""
+    if has_unbounded_int(kind):
+        return []
+    return list(_measures(theory, kind, _Place(variable, lambda state: (True, state[variable]))))
+
+
+def _measures(theory: ModelTheory, kind: Type, place: _Place) -> Iterator[Measure]:
+    match kind:
+        case BoolType():
+            yield place.measure(False)
+        case IntType():
+            yield place.measure(0)
+        case EnumType() | NodeType():
+            for bound, guard, member in theory.encoding(kind).shapes():
+                yield place.for_each(bound, guard).part(_equals(member)).measure(False, is_ordered=False)
+            if isinstance(kind, NodeType) and not kind.symmetric:
+                yield place.measure(0)
+        case SetType() | BagType():
+            # A bag is finite too: exceeding its capacity is a failure, which a proof excludes or states.
+            for bound, guard, item in theory.encoding(kind.element).shapes():
+                yield place.for_each(bound, guard).part(_at(item)).measure(0 if isinstance(kind, BagType) else False)
+        case SeqType():
+            yield place.part(lambda sequence: sequence.length).measure(0)
+        case MapType():
+            for bound, guard, key in theory.encoding(kind.key_type).shapes():
+                yield from _measures(theory, kind.value_type, place.for_each(bound, guard).part(_at(key)))
+        case OptionType():
+            yield place.part(lambda option: option.present).measure(False)
+            yield from _measures(
+                theory, kind.of, place.part(lambda option: option.value, lambda option: option.present)
+            )
+        case RecordType():
+            for position, field in enumerate(kind.fields.values()):
+                yield from _measures(theory, field, place.part(_field(position)))
+        case UnionType():
+            for tag in range(len(kind.options)):
+                yield place.part(_has_tag(tag)).measure(False, is_ordered=False)
+
+
+def _equals(member: Value) -> Callable[[Value], BoolTerm]:
+    return lambda value: equal_terms(value, member)
+
+
+def _at(key: Value) -> Callable[[Value], Value]:
+    return lambda collection: collection(key)
+
+
+def _field(position: int) -> Callable[[Value], Value]:
+    return lambda record: record[position]
+
+
+def _has_tag(tag: int) -> Callable[[Value], BoolTerm]:
+    return lambda union: next((guard for guard, other, _ in variants(union) if other == tag), False)

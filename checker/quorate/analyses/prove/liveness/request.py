@@ -1,0 +1,138 @@
+"""The part of `prove` that selects liveness properties, and merges their results with those of the invariants."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+import time
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext
+from dataclasses import dataclass
+
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.liveness.attempt import LivenessProver
+from quorate.analyses.prove.liveness.claims import LivenessClaim, declared_claims
+from quorate.analyses.prove.liveness.decide import LivenessDecider
+from quorate.analyses.prove.liveness.merge import add_liveness, result_without_invariants
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import ParameterError, did_you_mean
+from quorate.data.results import LivenessResult, ProofResult
+from quorate.data.verdict import Violated
+from quorate.host.deadline import Deadline
+from quorate.host.interrupt import DeferredInterrupt
+from quorate.language.history.effects import reads_history
+from quorate.language.loading.property_selection import select_properties
+from quorate.language.properties.base import Property
+
+
+@dataclass(frozen=True)
+class LivenessRequest:
+    """The `claims` to try, on a `build` without history variables, as a search checks them.
+
+    `properties` names the remaining goals. If it is None, no property was named: the claims then share a work budget
+    of `seconds`, and do not affect the verdict. `without` names the invariants to leave out.
+    """
+
+    build: ModelBuild
+    claims: Sequence[LivenessClaim]
+    properties: Sequence[str] | None
+    without: Sequence[str]
+    seconds: float
+
+
+@dataclass(frozen=True)
+class LivenessOptions:
+    """The arguments of `prove` that also apply to liveness."""
+
+    lemmas: Sequence[Property] | None
+    unbounded: Sequence[str]
+    for_any: Sequence[str]
+    query_time: float
+    max_time: float | None
+    lemma_time: float
+    on_progress: Callable[[str], None] | None
+
+
+def request_liveness(
+    build: ModelBuild, properties: Sequence[str] | None, without: Sequence[str], seconds: float
+) -> LivenessRequest | None:
+    """Select the named liveness properties, or all if none is named and there are `seconds` for them. Return None if
+    there are none. Raises ParameterError for an unknown name, or one instance of a quantified property."""
+    if properties is None and seconds <= 0:
+        return None
+    build = _without_history(build)
+    claims = declared_claims(build.model)
+    names = {claim.name for claim in claims}
+    for claim in claims:
+        for instance in claim.instances(build.model) if claim.prop.each else ():
+            if instance.name in (properties or ()):
+                message = f"a proof covers all instances of {claim.name} at once, not only {instance.name}"
+                raise ParameterError(message, hint=f"name {claim.name} instead")
+    claims = [claim for claim in claims if properties is None or claim.name in properties]
+    if not claims:
+        return None
+    others = None if properties is None else [name for name in properties if name not in names]
+    select_properties(build.model, others, temporal=False)
+    return LivenessRequest(build, claims, others, without, seconds if properties is None else math.inf)
+
+
+def prove_with_liveness(
+    request: LivenessRequest,
+    options: LivenessOptions,
+    prove_safety: Callable[..., ProofResult],
+    interrupted: Callable[[], bool] | None,
+) -> ProofResult:
+    """Prove the invariants with `prove_safety`, which takes the remaining arguments of `prove`, and then the claims."""
+    started = time.perf_counter()
+    model = request.build.model
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
+        budget = WorkBudget(request.seconds, Deadline(options.max_time, stopped))
+        if request.properties is None or request.properties:
+            safety = prove_safety(properties=request.properties, without=request.without, interrupted=stopped)
+        else:
+            safety = result_without_invariants(model)
+        results: list[LivenessResult] = []
+        # A violated invariant is the more important finding, so it is reported at once.
+        if request.properties is not None or not isinstance(safety.verdict, Violated):
+            results = _decide_claims(request, options, budget)
+    merged = add_liveness(safety, results, model, (*options.unbounded, *options.for_any))
+    return dataclasses.replace(merged, seconds=time.perf_counter() - started)
+
+
+def _decide_claims(request: LivenessRequest, options: LivenessOptions, budget: WorkBudget) -> list[LivenessResult]:
+    invariants = _usable_invariants(request, options.lemmas)
+    log = options.on_progress or (lambda line: None)
+    is_goal = request.properties is not None
+    results = []
+    for claim in request.claims:
+        prover = LivenessProver(request.build, claim, budget, options.query_time, log)
+        decider = LivenessDecider(prover, invariants, options.unbounded, options.for_any, options.lemma_time, is_goal)
+        results.append(decider.decide())
+    return results
+
+
+def _usable_invariants(request: LivenessRequest, lemmas: Sequence[Property] | None) -> list[Property]:
+    """Return the invariants and lemmas that a proof may try to use: all that are not left out and read no history."""
+    model = request.build.model
+    declared = [*model.model_properties(), *(model.model_lemmas() if lemmas is None else lemmas)]
+    invariants = [prop for prop in dict.fromkeys(declared) if prop.kind == "invariant" and prop._is_provable]
+    if request.properties == []:
+        # No proof of invariants has checked these names.
+        names = [prop.name for prop in invariants]
+        for name in (name for name in request.without if name not in names):
+            hint = did_you_mean(name, names) or f"choose from {', '.join(names)}"
+            raise ParameterError(f"{type(model).__name__} has no lemma {name}", hint=hint)
+    return [
+        prop
+        for prop in invariants
+        if prop.name not in request.without and not (model._has_history and reads_history(type(model), prop.functions))
+    ]
+
+
+def _without_history(build: ModelBuild) -> ModelBuild:
+    """Undo `with_history`. History can turn a stuttering step into one that counts for fairness."""
+    cls = type(build.model)
+    base = cls.__mro__[1]
+    if vars(base).get("_class_with_history") is not cls:
+        return build
+    return ModelBuild(base(**build.model.parameters_in_use), build.cache_dir)

@@ -1,0 +1,295 @@
+"""The proof rule: every fair run that violates the property settles, and then its goal must hold after all.
+
+Take a fair run that violates the property, and collect *facts*, which hold in all of its states from some point on. A
+*late step* starts in such a state, and changes nothing that has settled. Repeat:
+
+1. Settle. A measure that late steps move in only one direction stops changing, because it is finite.
+2. Drain. A fair step is *useful* if it is enabled and would change something that has settled. If fairness would force
+   such a step, it is a fact that none is useful.
+3. Conclude if the facts imply the goal, which contradicts the violation.
+
+`docs/explanation/liveness-proofs.md` has the soundness argument.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+
+from quorate.analyses.prove.liveness.fair_actions import FairStep
+from quorate.analyses.prove.liveness.measures import Direction, Measure, variable_measures
+from quorate.analyses.prove.liveness.solver import LivenessSolver
+from quorate.analyses.prove.parameterized.values import Value
+from quorate.data.results import SettledVariable
+from quorate.smt.terms import BoolTerm, and_, not_
+from quorate.smt.values import CannotEncode
+
+GUESS_SHARE, GOAL_SHARE = 0.03, 0.3
+"""The shares of an induction step's resource limit for a guess, most of which are wrong, and for a query that the
+proof cannot do without."""
+DIRECTIONS: tuple[Direction, ...] = ("grows", "shrinks")
+Support = frozenset[int]
+"""The indices of the facts from which something was proved."""
+
+
+@dataclass(frozen=True)
+class Fact:
+    """A formula about the state `solver.before`. It is the solver's property `invariant`, or states that the `fair`
+    step is never useful, or follows from the violation. `support` is what its own proof used."""
+
+    formula: BoolTerm
+    invariant: int | None = None
+    fair: FairStep | None = None
+    support: Support = frozenset()
+
+
+class SettlingArgument:
+    """One application of the rule. It assumes the `invariants`, so the caller must prove those that it uses."""
+
+    def __init__(self, solver: LivenessSolver, invariants: Iterable[int], fair_steps: Sequence[FairStep]) -> None:
+        self.solver = solver
+        self.state = solver.before
+        self.fair_steps = fair_steps
+        self.facts = [Fact(solver.hypothesis(number), invariant=number) for number in invariants]
+        self.assumes_premise = False
+        self._superseded = set[int]()
+        self._support = set[int]()
+        """The facts that the proof has relied on so far."""
+        self._settled: dict[Measure, Direction] = {}
+        self._frozen: list[int] = []
+        """The variables that have stopped changing altogether, in order."""
+        self._goal = Measure(partial(solver.holds, solver.goal))
+        self._misses_goal = not_(solver.holds(solver.goal, self.state))
+        self._measures = [
+            variable_measures(solver.theory, variable, kind)
+            for variable, (_, kind) in enumerate(solver.system.variables)
+        ]
+
+    def run(self) -> bool:
+        """Return True if the property holds. Raises CannotEncode if the model is outside the rule."""
+        self._require_total_conditions()
+        self._require_uncut_runs()
+        if self.solver.claim.shape != "eventually_always":
+            # The run misses the goal from some point on.
+            self._settle_goal()
+        self._assume_premise()
+        if self._conclude(GUESS_SHARE):
+            return True
+        is_first_round = True
+        while self._settle() or is_first_round:
+            is_first_round = False
+            self._drain()
+            if self._conclude(GOAL_SHARE):
+                return True
+        return False
+
+    # -- what the rule needs of the model
+
+    def _require_total_conditions(self) -> None:
+        for atom in self.solver.atoms:
+            if not self._rely_on(self._refute([self.solver.may_fail(atom)], GOAL_SHARE)):
+                raise CannotEncode(f"evaluating {self.solver.properties[atom].name} may raise an error")
+
+    def _require_uncut_runs(self) -> None:
+        """Raise CannotEncode unless no `within` prunes a step. A bound would make any counter settle."""
+        solver = self.solver
+        for init, step in zip(solver.inits.actions, solver.initial_steps, strict=False):
+            if solver.refute([step.pruned], {}, GOAL_SHARE) is None:
+                raise CannotEncode(f"`within` may prune initial states in {init.name}")
+        # A run that has reached the goal of `eventually` satisfies it, however it continues.
+        given = [self._misses_goal] if solver.claim.shape == "eventually" else []
+        for number, action in enumerate(solver.system.actions):
+            if not self._rely_on(self._refute([solver.transition(number).pruned, *given], GOAL_SHARE)):
+                raise CannotEncode(f"`within` may cut runs off in {action.name}; a liveness proof needs `require`")
+
+    def _assume_premise(self) -> None:
+        """Make a fact of the premise, if it stays true while the goal is missed.
+
+        This must precede all settling: the premise has to last from the moment at which it holds, however early.
+        """
+        if self.solver.premise is not None:
+            holds = partial(self.solver.holds, self.solver.premise)
+            self.assumes_premise = self._rely_on(self._late_steps_ensure(holds, [holds(self.state)]))
+            if self.assumes_premise:
+                self.facts.append(Fact(holds(self.state)))
+
+    # -- settle
+
+    def _settle(self) -> bool:
+        """Settle as many measures and variables as possible. Return True if there are new ones."""
+        count = len(self._settled) + len(self._frozen)
+        for variable in self._moving_variables():
+            if not self._freeze(variable):
+                newly_settled = [measure for measure in self._measures[variable] if self._settle_measure(measure)]
+                if newly_settled:
+                    self._freeze(variable)
+        if self._goal not in self._settled and self._settle_measure(self._goal):
+            # The goal is constant from some point on, and false again and again.
+            self._settle_goal()
+        if len(self._settled) + len(self._frozen) == count:
+            return False
+        self._settle()
+        return True
+
+    def _settle_goal(self) -> None:
+        self._settled[self._goal] = "shrinks"
+        self.facts.append(Fact(self._misses_goal))
+
+    def _settle_measure(self, measure: Measure) -> bool:
+        for direction in DIRECTIONS if measure not in self._settled else ():
+            is_monotone = partial(measure.only_moves, direction, self.state)
+            if self._rely_on(self._late_steps_ensure(is_monotone, variable=measure.variable)):
+                self._settled[measure] = direction
+                return True
+        return False
+
+    def _freeze(self, variable: int) -> bool:
+        is_unchanged = partial(self.solver.is_unchanged, variable, self.state)
+        is_frozen = self._rely_on(self._late_steps_ensure(is_unchanged, variable=variable))
+        if is_frozen:
+            self._frozen.append(variable)
+        return is_frozen
+
+    def _moving_variables(self) -> list[int]:
+        return [variable for variable in range(len(self.state)) if variable not in self._frozen]
+
+    # -- drain
+
+    def _drain(self) -> None:
+        for fair in self.fair_steps:
+            # The step has an exact encoding in the state before it, but may have none after another step.
+            with suppress(CannotEncode):
+                if (support := self._is_forced(fair)) is not None:
+                    fact = Fact(fair.is_idle(self._is_quiet), fair=fair, support=support)
+                    # More has settled since an earlier round, so the new fact implies the old one.
+                    self._superseded.update(index for index, old in enumerate(self.facts) if old.fair is fair)
+                    self.facts.append(fact)
+
+    def _is_forced(self, fair: FairStep) -> Support | None:
+        """Prove that fairness would force a step that no late step can be, if `fair` were useful again and again."""
+        if not self._moving_variables():
+            # The run stutters forever, which no fairness allows while a step is enabled.
+            return frozenset()
+        if fair.fairness.strength == "strong" and (support := self._has_no_rival(fair, [])) is not None:
+            return support
+        is_useful = partial(fair.is_useful, is_quiet=self._is_quiet)
+        given = [is_useful(self.state)]
+        if (support := self._has_no_rival(fair, given)) is None:
+            return None
+        stays_useful = self._late_steps_ensure(is_useful, given)
+        return None if stays_useful is None else support | stays_useful
+
+    def _has_no_rival(self, fair: FairStep, given: Sequence[BoolTerm]) -> Support | None:
+        """Prove that no late step counts as taking `fair`. One that changes only unsettled variables would."""
+
+        def counts(rival: int) -> list[BoolTerm]:
+            is_taken, after = self._late_step(rival)
+            return [*given, fair.shares_instance_with(rival), is_taken, not_(self.solver.stutters(self.state, after))]
+
+        return self._refute_each(map(counts, fair.rivals))
+
+    # -- conclude
+
+    def _conclude(self, share: float) -> bool:
+        support = self._refute([self._misses_goal], share)
+        if support is None:
+            return False
+        # z3's core is not minimal, and each fair action in it would be reported as needed.
+        for index in sorted(support, reverse=True):
+            if index in support and self.facts[index].fair is not None:
+                others = {other: self.facts[other].formula for other in support - {index}}
+                smaller = self.solver.refute([self._misses_goal], others, GUESS_SHARE)
+                support = support if smaller is None else smaller
+        return self._rely_on(support)
+
+    # -- late steps
+
+    def _is_quiet(self, old: list[Value], new: list[Value]) -> BoolTerm:
+        """Return the condition that a step changes nothing that has settled."""
+        unchanged = [self.solver.is_unchanged(variable, old, new) for variable in self._frozen]
+        if self._moving_variables():
+            unchanged += [each.is_unchanged(old, new) for each in self._settled if each.variable not in self._frozen]
+        return and_(*unchanged)
+
+    def _late_step(self, action: int) -> tuple[BoolTerm, list[Value]]:
+        """Return a condition that holds if a late step is one of `action`, and the state after it."""
+        step = self.solver.transition(action)
+        after = [self.state[variable] if variable in self._frozen else new for variable, new in enumerate(step.after)]
+        return and_(step.enabled, self._is_quiet(self.state, step.after)), after
+
+    def _late_steps_ensure(
+        self, claim: Callable[[list[Value]], BoolTerm], given: Sequence[BoolTerm] = (), variable: int | None = None
+    ) -> Support | None:
+        """Prove `claim` of the state after every late step from a state that satisfies `given`.
+
+        The claim must follow from `given` for a step that leaves `variable`, or else all variables, unchanged.
+        """
+
+        def counterexamples() -> Iterator[list[BoolTerm]]:
+            relevant = self._moving_variables() if variable is None else [variable]
+            for action in self.solver.actions:
+                if any(self._writes(action, other) for other in relevant):
+                    is_taken, after = self._late_step(action)
+                    yield [*given, is_taken, not_(claim(after))]
+
+        return self._refute_each(counterexamples())
+
+    def _writes(self, action: int, variable: int) -> bool:
+        return self.solver.transition(action).after[variable] is not self.state[variable]
+
+    # -- queries
+
+    def _refute(self, claims: Sequence[BoolTerm], share: float) -> Support | None:
+        current = {index: fact.formula for index, fact in enumerate(self.facts) if index not in self._superseded}
+        return self.solver.refute(claims, current, share)
+
+    def _refute_each(self, cases: Iterable[Sequence[BoolTerm]]) -> Support | None:
+        support: Support = frozenset()
+        for claims in cases:
+            if (core := self._refute(claims, GUESS_SHARE)) is None:
+                return None
+            support |= core
+        return support
+
+    def _rely_on(self, support: Support | None) -> bool:
+        """Record the facts of a successful proof as used. Return False if there was no proof."""
+        for index in support or ():
+            if index not in self._support:
+                self._support.add(index)
+                self._rely_on(self.facts[index].support)
+        return support is not None
+
+    # -- the outcome
+
+    @property
+    def used_invariants(self) -> set[int]:
+        return {number for index in self._support if (number := self.facts[index].invariant) is not None}
+
+    @property
+    def used_fair_steps(self) -> list[FairStep]:
+        return [fair for fair in self.fair_steps if any(self.facts[index].fair is fair for index in self._support)]
+
+    @property
+    def unsettled(self) -> tuple[str, ...]:
+        """The names of the variables that may keep changing."""
+        return tuple(self.solver.system.variables[variable][0] for variable in self._moving_variables())
+
+    @property
+    def settled(self) -> tuple[SettledVariable, ...]:
+        """The variables that stop changing, in that order, followed by those that do so in part."""
+        partly = (measure.variable for measure in self._settled if measure.variable is not None)
+        variables = dict.fromkeys([*self._frozen, *partly])
+        return tuple(
+            SettledVariable(
+                self.solver.system.variables[variable][0], self._trend(variable), variable not in self._frozen
+            )
+            for variable in variables
+            if any(self._writes(action, variable) for action in self.solver.actions)
+        )
+
+    def _trend(self, variable: int) -> str:
+        measures = [measure for measure in self._settled if measure.variable == variable]
+        trends = {self._settled[measure] if measure.is_ordered else "monotone" for measure in measures}
+        return "monotone" if len(trends) > 1 else next(iter(trends), "follows")
