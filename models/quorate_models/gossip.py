@@ -144,6 +144,21 @@ class KeepsFirstVersion(Convergence):
                 self.known[i][k] = offered[k]
 
 
+class IgnoresDistantVersions(Convergence):
+    """A node discards a version that is more than two ahead of its own copy, as if it were corrupt.
+
+    A search with two updates per entry misses this bug. The proof for any number of updates fails.
+    """
+
+    expected = violates(convergence, found_at={"nodes": 2, "max_version": 3}, hidden_at={"nodes": 2})
+
+    def learn(self, i, offered):
+        """Copy only versions that are at most two ahead (violates section 1.3: the larger timestamp wins)."""
+        for k in self.N:
+            if offered[k] <= self.known[i][k] + 2:
+                self.known[i][k] = max(self.known[i][k], offered[k])
+
+
 class NeverRetries(Convergence):
     """A node calls each peer once after an update, and does not retry if the exchange is lost.
 

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
+from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
 from quorate.data.reasons.coverage_warnings import CoverageWarning
-from quorate.data.reasons.liveness import LivenessObstacle
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
 from quorate.data.reasons.symmetry import NoSymmetryReason
 from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
@@ -424,48 +424,10 @@ class PossibleFailure:
 
 @dataclass(frozen=True)
 class SkippedProperty:
-    """A liveness, refinement or reachability property that `prove` has not proved and that its verdict ignores."""
+    """A liveness, refinement or reachability property, which `prove` has not proved and its verdict ignores."""
 
     name: str
     kind: str
-
-
-@dataclass(frozen=True)
-class SettledVariable:
-    """A variable that stops changing, wholly or in part (`is_partial`), in every run that violates a property.
-
-    `trend` is "grows", "shrinks", "monotone" if its parts move in different directions or never return to a value, or
-    "follows" if it changes only together with the variables that settle before it.
-    """
-
-    name: str
-    trend: str
-    is_partial: bool = False
-
-
-@dataclass(frozen=True)
-class LivenessResult:
-    """The outcome of an attempt to prove one liveness property, at the given `parameters`.
-
-    `property` has the verdict, the proof and the fairness that the proof needs. Only a property that was named
-    (`is_goal`) counts toward the verdict of `prove`. `settled` lists the variables in the order in which they stop
-    changing, and `progress` the fair actions that lead to the goal. `lemmas` are the invariants that the proof uses,
-    of which `found` were inferred. `possible_failures` is as in `ProofResult`.
-
-    After a failed proof, `stuck` may hold one state, possibly unreachable, in which the goal is false and no fair step
-    changes anything. `obstacles` lists what the proof could not use.
-    """
-
-    property: PropertyResult
-    parameters: Mapping[str, Data]
-    is_goal: bool = False
-    settled: tuple[SettledVariable, ...] = ()
-    progress: tuple[str, ...] = ()
-    lemmas: tuple[PropertyResult, ...] = ()
-    found: tuple[FoundLemma, ...] = ()
-    possible_failures: tuple[PossibleFailure, ...] = ()
-    stuck: Trace | None = None
-    obstacles: tuple[LivenessObstacle, ...] = ()
 
 
 @dataclass(frozen=True, repr=False)
@@ -485,7 +447,6 @@ class ProofResult(Renderable):
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
     only `check` decides. A failing step that a search finds is a violation, and the last of `properties`.
     `step_labels` has the name that reports use for each action that is a step of a database transaction.
-    `liveness` has the details of each liveness property that was attempted.
     """
 
     model: str
@@ -509,7 +470,8 @@ class ProofResult(Renderable):
     step_labels: Mapping[str, str] = field(default_factory=dict)
     instance_gaps: tuple[ProofGap, ...] = ()
     scope: ProofScope = field(default_factory=ProofScope)
-    liveness: tuple[LivenessResult, ...] = ()
+    liveness: tuple[LivenessOutcome, ...] = ()
+    """The outcome of each liveness property that was attempted."""
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -136,6 +136,15 @@ class Preservation:
 
 
 @dataclass(frozen=True)
+class FairAction:
+    """A fairness assumption. `strength` is "weak" or "strong", and applies separately to each value of `per`."""
+
+    action: str
+    strength: str
+    per: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class Proof:
     """The outcome of an attempt to prove one property by induction.
 
@@ -146,7 +155,8 @@ class Proof:
     covers, and `for_any` means that it covers all values of the free ones.
 
     A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
-    step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty.
+    step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty. The proof of a liveness
+    property also assumes `fairness`.
     """
 
     status: str
@@ -160,6 +170,7 @@ class Proof:
     bounds: tuple[str, ...] = ()
     possible_failures: tuple[str, ...] = ()
     scope: ProofScope = field(default_factory=ProofScope)
+    fairness: tuple[FairAction, ...] = ()
 
     @property
     def reason(self) -> str:
@@ -167,15 +178,6 @@ class Proof:
         if self.why is not None:
             return inconclusive.describe_reason(self.why)
         return "" if self.cti is None or self.status != "not inductive" else self.cti.finding
-
-
-@dataclass(frozen=True)
-class FairAction:
-    """A fairness assumption. `strength` is "weak" or "strong", and applies separately to each value of `per`."""
-
-    action: str
-    strength: str
-    per: tuple[str, ...] = ()
 
 
 def exit_code(verdict: Verdict) -> Exit:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
+from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.proof_scope import ProofScope
+from quorate.data.reasons.liveness import describe_obstacle
 from quorate.data.reasons.parameterized import (
     ConsecutionUnproved,
     LemmaUnproved,
@@ -42,6 +45,7 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
         "why_no_lemmas": None if result.why_no_lemmas is None else describe_failure(result.why_no_lemmas),
         **assumptions_to_data(result),
         "skipped": skipped_to_data(result.skipped),
+        "liveness": [_liveness_to_data(outcome) for outcome in result.liveness],
         "seconds": result.seconds,
         "files": [portable_path(path) for path in files],
         "reproduce": reproduce,
@@ -117,6 +121,24 @@ def _property_to_data(item: PropertyResult) -> dict[str, Any]:
         "verdict": verdict.name,
         "proof": proof_to_data(item.proof),
         "trace": trace_to_data(verdict.trace) if isinstance(verdict, Violated) else None,
+    }
+
+
+def _liveness_to_data(outcome: LivenessOutcome) -> dict[str, Any]:
+    verdict = outcome.verdict
+    explanation = outcome.explanation
+    return {
+        "name": outcome.name,
+        "is_goal": outcome.is_goal,
+        "verdict": verdict.name,
+        "reason": verdict.reason if isinstance(verdict, Inconclusive | Vacuous) else None,
+        "proof": proof_to_data(outcome.proof),
+        "trace": trace_to_data(verdict.trace) if isinstance(verdict, Violated) else None,
+        "fairness": [asdict(fair) | {"per": list(fair.per)} for fair in outcome.proof.fairness],
+        "settled": [asdict(variable) for variable in explanation.settled],
+        "progress": list(explanation.progress),
+        "not_used": [describe_obstacle(obstacle) for obstacle in explanation.obstacles],
+        "stuck": None if explanation.stuck is None else trace_to_data(explanation.stuck),
     }
 
 

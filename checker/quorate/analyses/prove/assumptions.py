@@ -15,7 +15,7 @@ from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
-from quorate.data.verdict import PROVED_STATUSES, Proof
+from quorate.data.verdict import PROVED_STATUSES, FairAction, Proof
 from quorate.language.declarations import Node, RecordConstant
 from quorate.language.model import Model
 from quorate.language.params import BinaryExpression, Param
@@ -25,11 +25,13 @@ from quorate.smt.statements import SymbolicStep
 
 @dataclass(frozen=True)
 class ProofAssumptions:
-    """The bounds, possible step failures and scope shared by all proofs from one induction."""
+    """The bounds, possible step failures and scope shared by all proofs from one induction. Only a liveness proof
+    assumes `fairness`."""
 
     bounds: tuple[ProofBound, ...] = ()
     failures: tuple[PossibleFailure, ...] = ()
     scope: ProofScope = dataclasses.field(default_factory=ProofScope)
+    fairness: tuple[FairAction, ...] = ()
 
     def annotate(self, proof: Proof) -> Proof:
         """Return the proof with these assumptions recorded, if it succeeded."""
@@ -42,6 +44,7 @@ class ProofAssumptions:
             bounds=tuple(bounds),
             possible_failures=tuple(kinds),
             scope=self.scope,
+            fairness=self.fairness,
             for_any=proof.for_any and not self.scope.is_restricted,
         )
 
@@ -57,6 +60,7 @@ class ProofAssumptions:
             tuple(bound for bound in bounds if not bound.lifted_by or (bound.condition, bound.span) not in restricting),
             tuple(dict.fromkeys((*self.failures, *other.failures))),
             self.scope if self.scope.free else other.scope,
+            tuple(dict.fromkeys((*self.fairness, *other.fairness))),
         )
 
 

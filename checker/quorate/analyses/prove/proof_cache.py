@@ -19,10 +19,11 @@ from quorate.data.errors import LoadError, ParameterError
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.results import FoundLemma
-from quorate.data.verdict import PROVED_STATUSES, Induction, Preservation, Proof
+from quorate.data.verdict import PROVED_STATUSES, FairAction, Induction, Preservation, Proof
 from quorate.host.cache import CacheEntry
 from quorate.host.question import UndescribableError, question_digest
 from quorate.language.loading.property_selection import usable_lemmas
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_entry
 
@@ -97,7 +98,7 @@ class ProofCache:
         # Declared types distinguish a FIFO network from a map. History decides which failures a proof may assume.
         variables = [(kind, model._declared[name]._is_history) for name, kind in model.variables.items()]
         question = (system, lemmas, uses, states, variables, model.parameter_values, _bound_texts(system))
-        return solver_cache_entry(build.cache_dir, "proof", *question)
+        return solver_cache_entry(build.cache_dir, "proof", *question, _declared_fairness(model))
 
     def _scope_entry(self, name: str, proof: Proof) -> CacheEntry:
         """Return the entry that exists if the current model's property was proved in the scope of `proof`."""
@@ -126,6 +127,7 @@ class ProofCache:
         data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures")}
         data["actions"] = tuple(Preservation(**action) for action in data["actions"])
         data["scope"] = _scope_from_json(data["scope"])
+        data["fairness"] = tuple(FairAction(**fair | {"per": tuple(fair["per"])}) for fair in data["fairness"])
         data["cti"] = None if data["cti"] is None else self._replay_cti(name, data["cti"])
         return Proof(**data)
 
@@ -150,6 +152,15 @@ def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: t
     variables = [(kind, model._declared[name].init) for name, kind in model.variables.items()]
     fixed = {name: value for name, value in model.parameters_in_use.items() if name not in free}
     return question_digest(system, inits, variables, fixed, resolver.conditions, _bound_texts(inits))
+
+
+def _declared_fairness(model: Model) -> list[tuple[object, ...]]:
+    """Return the fairness of each fair action, which the IR omits. No proof uses the fairness of a `where=` filter."""
+    return [
+        (action.name, action.fair, action.fair_per, action.fair_as, action.fair_filter is None)
+        for action in model.actions
+        if action.fair
+    ]
 
 
 def _bound_texts(system: ir.System) -> list[str | None]:

@@ -53,6 +53,8 @@ if TYPE_CHECKING:
 
 LEMMA_SECONDS = 20.0
 """The default work budget for lemma inference."""
+LIVENESS_SECONDS = 1.0
+"""The work budget for the liveness properties if `--only` names no property."""
 DEFAULT_BMC_DEPTH = 10
 """The default maximum number of states in an execution for bounded model checking."""
 
@@ -65,7 +67,10 @@ class ProveOptions:
     Quorate tries to infer missing lemmas, for 20 s or until --max-time. If the proof is still incomplete, the
     counterexample to induction is saved with its diagram.
 
-    Exit code: 0 proved, 10 nothing to prove, 12 violated, 14 assertion, 20 not proved, 75 runtime error in the model,
+    Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
+    unless --only names them.
+
+    Exit code: 0 proved, 10 nothing to prove, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in the model,
     150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
@@ -189,6 +194,7 @@ class ProveCommand:
             unbounded=self.unbounded,
             for_any=self._free_parameters(instance),
             lemma_time=self._lemma_time_budget(),
+            liveness_time=LIVENESS_SECONDS,
             **self.limits,
         )
         files = self._save_traces(counterexample_traces(result), reproduce, type(instance))

@@ -28,6 +28,7 @@ from quorate.data.verdict import (
     Violated,
 )
 from quorate_reports.commands.prove.assumptions import write_assumptions
+from quorate_reports.commands.prove.liveness import write_liveness
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope
@@ -84,6 +85,7 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
         page.line(printable(result.refused[0].hint), indent=2)
     else:
         write_proof_body(page, result)
+    write_liveness(page, result.liveness)
     if files:
         page.blank()
         write_saved_files(page, files)

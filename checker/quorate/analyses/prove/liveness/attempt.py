@@ -10,11 +10,12 @@ from dataclasses import dataclass
 
 import z3
 
-from quorate.analyses.prove.assumptions import ProofAssumptions
+from quorate.analyses.prove.assumptions import ProofAssumptions, proof_bounds
 from quorate.analyses.prove.induction import ProofExplainer
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.liveness.claims import LivenessClaim
 from quorate.analyses.prove.liveness.fair_actions import find_fair_steps
+from quorate.analyses.prove.liveness.result import LivenessResult
 from quorate.analyses.prove.liveness.settling import SettlingArgument
 from quorate.analyses.prove.liveness.solver import LivenessSolver
 from quorate.analyses.prove.liveness.validation import validate_enabledness
@@ -25,6 +26,7 @@ from quorate.analyses.prove.step_failures import prove_no_failure
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
+from quorate.data.liveness_proof import LivenessExplanation
 from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.reasons.liveness import (
     DoesNotSettle,
@@ -34,7 +36,7 @@ from quorate.data.reasons.liveness import (
     OutsideLivenessRule,
     PremiseNotUsed,
 )
-from quorate.data.results import LivenessResult, PropertyResult
+from quorate.data.results import PropertyResult
 from quorate.data.verdict import Inconclusive, Proof, Proved
 from quorate.language.properties.base import Property
 from quorate.smt.values import CannotEncode
@@ -70,7 +72,7 @@ class LivenessProver:
     def unproved(self, why: InconclusiveReason) -> LivenessResult:
         prop = self.claim.prop
         result = PropertyResult(prop.name, prop.kind, Inconclusive(why), prop.doc, proof=Proof("unknown", why=why))
-        return LivenessResult(result, self.build.model.parameter_values)
+        return LivenessResult(result)
 
     def _apply_rule(self, solver: LivenessSolver, free: Sequence[str], started: float) -> LivenessResult:
         """Apply the rule with all invariants, and again without those that it used but that have no proof.
@@ -94,7 +96,7 @@ class LivenessProver:
         if self.claim.premise is not None and not argument.assumes_premise:
             obstacles.append(PremiseNotUsed(self.claim.premise.__name__))
         result = self.unproved(DoesNotSettle(argument.unsettled) if argument.unsettled else MayStopShort())
-        return dataclasses.replace(result, settled=argument.settled, obstacles=tuple(obstacles))
+        return LivenessResult(result.property, LivenessExplanation(argument.settled, obstacles=tuple(obstacles)))
 
     def _proved(
         self,
@@ -111,27 +113,26 @@ class LivenessProver:
             initial = itertools.islice(solver.initial_failures(self.query_time), 1)
             no_failure = dataclasses.replace(no_failure, failures=tuple(initial))
         no_failure = _prove_capacities(self.build, lemmas.solver, prover, no_failure)
-        # There are no bounds: the rule has shown that none cuts a run off.
-        assumptions = ProofAssumptions((), no_failure.failures, derive_scope(model, solver.theory.params, free))
-        validate_encoding(solver, model, [*lemmas.proved(), *solver.atoms], assumptions=assumptions)
+        scope = derive_scope(model, solver.theory.params, free)
         fair_steps = argument.used_fair_steps
+        fairness = tuple(dict.fromkeys(fair.fairness for fair in fair_steps))
+        # There are no bounds: the rule has shown that none cuts off a run that awaits the goal.
+        assumptions = ProofAssumptions((), no_failure.failures, scope, fairness)
+        validate_encoding(solver, model, [*lemmas.proved(), *solver.atoms], assumptions=assumptions)
         validate_enabledness(solver, model, fair_steps)
 
         used = lemmas.with_dependencies(argument.used_invariants)
         proof = Proof("inductive", seconds=time.perf_counter() - started, lemmas=used, for_any=bool(free))
-        fairness = tuple(dict.fromkeys(fair.fairness for fair in fair_steps))
         result = PropertyResult(
             prop.name, prop.kind, Proved(used), prop.doc, proof=assumptions.annotate(proof), fairness=fairness
         )
-        results = lemmas.results({*used, *no_failure.lemmas}, for_any=bool(free))
-        return LivenessResult(
-            result,
-            model.parameter_values,
-            settled=argument.settled,
-            progress=tuple(dict.fromkeys(fair.name for fair in fair_steps)),
-            lemmas=assumptions.annotate_all(results),
-            possible_failures=assumptions.failures,
+        # The lemmas are claims about whole runs, so they depend on a bound that applies after the goal.
+        bounds = proof_bounds(solver.model, solver.system) if argument.may_be_cut_after_goal else ()
+        lemma_results = ProofAssumptions(bounds, no_failure.failures, scope).annotate_all(
+            lemmas.results({*used, *no_failure.lemmas}, for_any=bool(free))
         )
+        explanation = LivenessExplanation(argument.settled, tuple(dict.fromkeys(fair.name for fair in fair_steps)))
+        return LivenessResult(result, explanation, lemma_results, possible_failures=no_failure.failures)
 
 
 class _LemmaProofs:

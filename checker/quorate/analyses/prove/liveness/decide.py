@@ -11,6 +11,7 @@ from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, WorkBudget
 from quorate.analyses.prove.liveness.attempt import LivenessProver
 from quorate.analyses.prove.liveness.instance_search import SearchEffort, search_instances
+from quorate.analyses.prove.liveness.result import LivenessResult
 from quorate.analyses.prove.liveness.stuck_states import StuckStateFinder
 from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INSTANCE_STATES, MAX_INSTANCES
@@ -25,7 +26,6 @@ from quorate.data.reasons.liveness import (
     PremiseNotUsed,
 )
 from quorate.data.reasons.unproved import NoTimeLeft
-from quorate.data.results import LivenessResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proof, Proved, Violated
 from quorate.host.deadline import DeadlineExceeded
@@ -54,14 +54,13 @@ class LivenessDecider:
 
     def decide(self) -> LivenessResult:
         try:
-            result = self._decide()
+            return self._decide()
         except BudgetExhausted:
-            result = self.prover.unproved(LivenessBudgetExhausted())
+            return self.prover.unproved(LivenessBudgetExhausted())
         except DeadlineExceeded:
-            result = self.prover.unproved(NoTimeLeft())
+            return self.prover.unproved(NoTimeLeft())
         except KeyboardInterrupt:
-            result = self.prover.unproved(Interrupted())
-        return dataclasses.replace(result, is_goal=self.is_goal)
+            return self.prover.unproved(Interrupted())
 
     def _decide(self) -> LivenessResult:
         free = tuple(dict.fromkeys([*self.required, *self.optional]))
@@ -82,7 +81,8 @@ class LivenessDecider:
                 if _is_proved(result):
                     return self._confirm(result, scope)
             if isinstance(_why(general), MayStopShort | DoesNotSettle) and self.is_goal:
-                return dataclasses.replace(general, stuck=self._stuck_state(general))
+                explanation = dataclasses.replace(general.explanation, stuck=self._stuck_state(general))
+                return dataclasses.replace(general, explanation=explanation)
         return general
 
     # -- searches
@@ -104,7 +104,7 @@ class LivenessDecider:
             return result
         proof = Proof("skipped")
         outcome = dataclasses.replace(result.property, verdict=findings.vacuous, proof=proof, fairness=())
-        return LivenessResult(outcome, result.parameters)
+        return LivenessResult(outcome)
 
     def _find_counterexample(self, free: Sequence[str]) -> Trace | None:
         prover, model = self.prover, self.prover.build.model
@@ -119,7 +119,7 @@ class LivenessDecider:
     def _violated(self, trace: Trace) -> LivenessResult:
         outcome = self.prover.unproved(MayStopShort()).property
         violated = dataclasses.replace(outcome, verdict=Violated(trace), proof=Proof("violated"))
-        return LivenessResult(violated, trace.parameters)
+        return LivenessResult(violated)
 
     # -- stuck states
 
@@ -147,7 +147,7 @@ class LivenessDecider:
 
     def _stuck_state(self, failed: LivenessResult) -> Trace | None:
         prover = self.prover
-        unproved = {obstacle.name for obstacle in failed.obstacles if isinstance(obstacle, LemmaNotUsed)}
+        unproved = {obstacle.name for obstacle in failed.explanation.obstacles if isinstance(obstacle, LemmaNotUsed)}
         with suppress(LoadError, CannotEncode):
             finder = StuckStateFinder(
                 prover.build, prover.claim, prover.budget, assumes_premise=_assumes_premise(failed)
@@ -167,4 +167,4 @@ def _why(result: LivenessResult) -> object:
 
 
 def _assumes_premise(result: LivenessResult) -> bool:
-    return not any(isinstance(obstacle, PremiseNotUsed) for obstacle in result.obstacles)
+    return not any(isinstance(obstacle, PremiseNotUsed) for obstacle in result.explanation.obstacles)

@@ -6,11 +6,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-import z3
-
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, ite, to_term, variants
+from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, ite, variants
 from quorate.language.types import (
+    UNBOUNDED,
     BagType,
     BoolType,
     EnumType,
@@ -25,7 +24,7 @@ from quorate.language.types import (
     UnionType,
 )
 from quorate.language.unbounded_int import has_unbounded_int
-from quorate.smt.terms import BoolTerm, and_, implies, int_lt, not_
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_
 
 Direction = Literal["grows", "shrinks"]
 
@@ -37,6 +36,9 @@ class Measure:
     Every instance of the model has finitely many cells, each with finitely many values. `cell` reads one from a state.
     `variable` is the index of the variable that the cells belong to, or None if they depend on several. `is_ordered` is
     False if a cell tests for one value of an enum or node type, so that "grows" would mean nothing to a reader.
+
+    The encoding ignores most capacities, so they must not be what makes a measure finite. A measure that only a
+    capacity limits has the `directions` "shrinks" alone, or else must be proved to stay within its `limit`.
     """
 
     cell: Callable[[list[Value]], Any]
@@ -44,11 +46,19 @@ class Measure:
     bound: tuple[Any, ...] = ()
     guard: BoolTerm = True
     is_ordered: bool = True
+    is_number: bool = False
+    directions: tuple[Direction, ...] = ("grows", "shrinks")
+    limit: IntTerm | None = None
 
     def only_moves(self, direction: Direction, old: list[Value], new: list[Value]) -> BoolTerm:
         """Return the condition that no cell moves against `direction` from the state `old` to the state `new`."""
         low, high = map(self.cell, (old, new) if direction == "grows" else (new, old))
-        return self._for_all_cells(implies(low, high) if z3.is_bool(to_term(low)) else not_(int_lt(high, low)))
+        if not self.is_number:
+            return self._for_all_cells(implies(low, high))
+        is_limited: BoolTerm = True
+        if direction == "grows" and self.limit is not None:
+            is_limited = or_(equal_terms(low, high), not_(int_lt(self.limit, high)))
+        return self._for_all_cells(and_(not_(int_lt(high, low)), is_limited))
 
     def is_unchanged(self, old: list[Value], new: list[Value]) -> BoolTerm:
         return self._for_all_cells(equal_terms(self.cell(old), self.cell(new)))
@@ -82,7 +92,9 @@ class _Place:
             is_present, value = self.read(state)
             return if_absent if value is None else ite(is_present, value, if_absent)
 
-        return Measure(cell, self.variable, self.bound, self.guard, is_ordered)
+        return Measure(
+            cell, self.variable, self.bound, self.guard, is_ordered, is_number=not isinstance(if_absent, bool)
+        )
 
 
 def variable_measures(theory: ModelTheory, variable: int, kind: Type) -> list[Measure]:
@@ -104,11 +116,18 @@ def _measures(theory: ModelTheory, kind: Type, place: _Place) -> Iterator[Measur
             if isinstance(kind, NodeType) and not kind.symmetric:
                 yield place.measure(0)
         case SetType() | BagType():
-            # A bag is finite too: exceeding its capacity is a failure, which a proof excludes or states.
+            is_finite = isinstance(kind, SetType) and not kind.element.has_unenforced_capacity
             for bound, guard, item in theory.encoding(kind.element).shapes():
-                yield place.for_each(bound, guard).part(_at(item)).measure(0 if isinstance(kind, BagType) else False)
+                copies = place.for_each(bound, guard).part(_at(item)).measure(0 if isinstance(kind, BagType) else False)
+                yield copies if is_finite else replace(copies, directions=("shrinks",))
         case SeqType():
-            yield place.part(lambda sequence: sequence.length).measure(0)
+            length = place.part(lambda sequence: sequence.length).measure(0)
+            if kind.unenforced_capacity is not None:
+                yield replace(length, limit=theory.params.term(kind.unenforced_capacity))
+            elif kind.max_len != UNBOUNDED:
+                yield replace(length, limit=kind.max_len)
+            else:
+                yield replace(length, directions=("shrinks",))
         case MapType():
             for bound, guard, key in theory.encoding(kind.key_type).shapes():
                 yield from _measures(theory, kind.value_type, place.for_each(bound, guard).part(_at(key)))

@@ -5,11 +5,12 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Sequence
 
+from quorate.analyses.prove.liveness.result import LivenessResult
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.unproved import ReachableFailure
 from quorate.data.reasons.vacuous import NoVerdicts
-from quorate.data.results import LivenessResult, ProofResult, PropertyResult, PropertyResults
+from quorate.data.results import ProofResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst_verdict
 from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
@@ -32,18 +33,18 @@ def result_without_invariants(model: Model) -> ProofResult:
 
 
 def add_liveness(
-    safety: ProofResult, results: Sequence[LivenessResult], model: Model, free: Sequence[str]
+    safety: ProofResult, results: Sequence[LivenessResult], model: Model, free: Sequence[str], *, are_goals: bool
 ) -> ProofResult:
     """Add liveness results to those of the invariants. `free` names the parameters that the proofs tried to free.
 
-    A result that is not a goal changes nothing else, except that a proved property is no longer `skipped`.
+    Results that are not goals change nothing else, except that a proved property is no longer `skipped`.
     """
     proved = {result.property.name for result in results if isinstance(result.property.verdict, Proved)}
     # The instances of a quantified property are named `served(c1)`.
     skipped = tuple(prop for prop in safety.skipped if proved.isdisjoint((prop.name, prop.name.partition("(")[0])))
-    merged = dataclasses.replace(safety, liveness=tuple(results), skipped=skipped)
-    goals = [result for result in results if result.is_goal]
-    return _with_goals(merged, goals, model, free) if goals else merged
+    outcomes = tuple(result.outcome(is_goal=are_goals) for result in results)
+    merged = dataclasses.replace(safety, liveness=outcomes, skipped=skipped)
+    return _with_goals(merged, results, model, free) if are_goals else merged
 
 
 def _with_goals(safety: ProofResult, goals: Sequence[LivenessResult], model: Model, free: Sequence[str]) -> ProofResult:

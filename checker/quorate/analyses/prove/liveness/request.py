@@ -14,9 +14,10 @@ from quorate.analyses.prove.liveness.attempt import LivenessProver
 from quorate.analyses.prove.liveness.claims import LivenessClaim, declared_claims
 from quorate.analyses.prove.liveness.decide import LivenessDecider
 from quorate.analyses.prove.liveness.merge import add_liveness, result_without_invariants
+from quorate.analyses.prove.liveness.result import LivenessResult
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import ParameterError, did_you_mean
-from quorate.data.results import LivenessResult, ProofResult
+from quorate.data.results import ProofResult
 from quorate.data.verdict import Violated
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt
@@ -95,7 +96,8 @@ def prove_with_liveness(
         # A violated invariant is the more important finding, so it is reported at once.
         if request.properties is not None or not isinstance(safety.verdict, Violated):
             results = _decide_claims(request, options, budget)
-    merged = add_liveness(safety, results, model, (*options.unbounded, *options.for_any))
+    free = (*options.unbounded, *options.for_any)
+    merged = add_liveness(safety, results, model, free, are_goals=request.properties is not None)
     return dataclasses.replace(merged, seconds=time.perf_counter() - started)
 
 

@@ -22,14 +22,15 @@ from quorate.analyses.prove.liveness.fair_actions import FairStep
 from quorate.analyses.prove.liveness.measures import Direction, Measure, variable_measures
 from quorate.analyses.prove.liveness.solver import LivenessSolver
 from quorate.analyses.prove.parameterized.values import Value
-from quorate.data.results import SettledVariable
+from quorate.data.liveness_proof import SettledVariable, Trend
 from quorate.smt.terms import BoolTerm, and_, not_
 from quorate.smt.values import CannotEncode
 
 GUESS_SHARE, GOAL_SHARE = 0.03, 0.3
 """The shares of an induction step's resource limit for a guess, most of which are wrong, and for a query that the
 proof cannot do without."""
-DIRECTIONS: tuple[Direction, ...] = ("grows", "shrinks")
+OVERFLOW_KINDS = ("range", "capacity", "overflow")
+"""The kinds of failure by which a number or a length leaves its type."""
 Support = frozenset[int]
 """The indices of the facts from which something was proved."""
 
@@ -54,6 +55,7 @@ class SettlingArgument:
         self.fair_steps = fair_steps
         self.facts = [Fact(solver.hypothesis(number), invariant=number) for number in invariants]
         self.assumes_premise = False
+        self.may_be_cut_after_goal = False
         self._superseded = set[int]()
         self._support = set[int]()
         """The facts that the proof has relied on so far."""
@@ -98,11 +100,15 @@ class SettlingArgument:
         for init, step in zip(solver.inits.actions, solver.initial_steps, strict=False):
             if solver.refute([step.pruned], {}, GOAL_SHARE) is None:
                 raise CannotEncode(f"`within` may prune initial states in {init.name}")
-        # A run that has reached the goal of `eventually` satisfies it, however it continues.
-        given = [self._misses_goal] if solver.claim.shape == "eventually" else []
         for number, action in enumerate(solver.system.actions):
-            if not self._rely_on(self._refute([solver.transition(number).pruned, *given], GOAL_SHARE)):
+            pruned = solver.transition(number).pruned
+            if self._rely_on(self._refute([pruned], GOAL_SHARE)):
+                continue
+            # A run that has reached the goal of `eventually` satisfies it, however it continues.
+            is_final = solver.claim.shape == "eventually"
+            if not is_final or not self._rely_on(self._refute([pruned, self._misses_goal], GOAL_SHARE)):
                 raise CannotEncode(f"`within` may cut runs off in {action.name}; a liveness proof needs `require`")
+            self.may_be_cut_after_goal = True
 
     def _assume_premise(self) -> None:
         """Make a fact of the premise, if it stays true while the goal is missed.
@@ -138,12 +144,27 @@ class SettlingArgument:
         self.facts.append(Fact(self._misses_goal))
 
     def _settle_measure(self, measure: Measure) -> bool:
-        for direction in DIRECTIONS if measure not in self._settled else ():
+        for direction in measure.directions if measure not in self._settled else ():
             is_monotone = partial(measure.only_moves, direction, self.state)
-            if self._rely_on(self._late_steps_ensure(is_monotone, variable=measure.variable)):
+            support = self._late_steps_ensure(is_monotone, variable=measure.variable)
+            if support is not None and self._rely_on(self._never_overflows(measure)):
                 self._settled[measure] = direction
-                return True
+                return self._rely_on(support)
         return False
+
+    def _never_overflows(self, measure: Measure) -> Support | None:
+        """Prove that a number stops by itself. The encoding omits failing steps, so a counter that runs into the end of
+        its type would otherwise seem to settle."""
+        if not measure.is_number or measure.variable is None:
+            return frozenset()
+        sites = self.solver.system.sites
+        return self._refute_each(
+            [fails]
+            for action in self.solver.actions
+            if self._writes(action, measure.variable)
+            for site, fails in self.solver.transition(action).failures
+            if site is not None and sites[site].kind in OVERFLOW_KINDS
+        )
 
     def _freeze(self, variable: int) -> bool:
         is_unchanged = partial(self.solver.is_unchanged, variable, self.state)
@@ -289,7 +310,7 @@ class SettlingArgument:
             if any(self._writes(action, variable) for action in self.solver.actions)
         )
 
-    def _trend(self, variable: int) -> str:
+    def _trend(self, variable: int) -> Trend:
         measures = [measure for measure in self._settled if measure.variable == variable]
-        trends = {self._settled[measure] if measure.is_ordered else "monotone" for measure in measures}
+        trends: set[Trend] = {self._settled[measure] if measure.is_ordered else "monotone" for measure in measures}
         return "monotone" if len(trends) > 1 else next(iter(trends), "follows")
