@@ -155,8 +155,8 @@ class Proof:
     covers, and `for_any` means that it covers all values of the free ones.
 
     A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
-    step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty. The proof of a liveness
-    property also assumes `fairness`.
+    step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty. The proof of a
+    liveness property also assumes `fairness`.
     """
 
     status: str

@@ -70,8 +70,8 @@ class ProveOptions:
     Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
     unless --only names them.
 
-    Exit code: 0 proved, 10 nothing to prove, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in the model,
-    150 load error, 151 bad parameter, 2 usage, 255 internal.
+    Exit code: 0 proved, 10 nothing to prove, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in
+    the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)

@@ -1,4 +1,4 @@
-"""The verdict on one liveness claim: a proof in the widest scope possible, a counterexample, or the reason for neither."""
+"""The verdict on one liveness claim: a proof in the widest possible scope, a counterexample, or why it has neither."""
 
 from __future__ import annotations
 
@@ -70,10 +70,10 @@ class LivenessDecider:
             return self._confirm(general, free)
         if not self.is_goal and isinstance(_why(general), OutsideLivenessRule):
             return general
-        if (counterexample := self._find_counterexample(free)) is not None:
-            return self._violated(counterexample)
-        # The first attempt may have used up the small budget of a property that is not a goal.
-        with suppress(BudgetExhausted):
+        # The reason for the first failure tells the user more than that the rest ran out of budget or time.
+        with suppress(BudgetExhausted, DeadlineExceeded):
+            if (counterexample := self._find_counterexample(free)) is not None:
+                return self._violated(counterexample)
             for scope in dict.fromkeys([free, tuple(self.required)]):
                 result = general if scope == free else self.prover.prove(self.invariants, scope)
                 if isinstance(_why(result), MayStopShort) and self.is_goal and self.lemma_time > 0:

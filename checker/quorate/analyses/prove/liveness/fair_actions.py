@@ -7,7 +7,9 @@ invariants, but here it would prove progress that never happens. Leaving out a f
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import cached_property
+from typing import Any
 
 import z3
 
@@ -15,7 +17,7 @@ from quorate.analyses.prove.liveness.solver import LivenessSolver
 from quorate.analyses.prove.parameterized.expressions import _is_enumerable
 from quorate.analyses.prove.parameterized.scalar_encodings import FirstOrderScalar, ValueShape
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
-from quorate.analyses.prove.parameterized.values import Value, for_all, free_variables
+from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, free_variables
 from quorate.compiler import ir
 from quorate.data.reasons.liveness import FairnessNotUsed
 from quorate.data.verdict import FairAction
@@ -61,21 +63,42 @@ class FairStep:
         if not all(map(self._can_quantify, self.choices)):
             raise CannotEncode("a proof cannot quantify over its arguments")
         self._steps = [(bound, guard, self._encode(solver.before, values)) for bound, guard, values in self._families()]
-        self.only_stutters = self.is_idle(solver.stutters)
+        for bound, _, step in self._steps:
+            _closed(for_all(bound, step.enabled))
+
+    @cached_property
+    def only_stutters(self) -> BoolTerm:
         """The condition that no enabled step changes the state, which for fairness means that none is enabled."""
+        return self.is_idle(self.solver.stutters, range(len(self.solver.before)))
 
     def is_useful(self, state: list[Value], is_quiet: StepTest) -> BoolTerm:
         """Return the condition that the step with `arguments` is enabled in `state`, and is not quiet."""
         step = self._encode(state, self.arguments)
         return _closed(and_(step.enabled, not_(is_quiet(state, step.after))))
 
-    def is_idle(self, is_quiet: StepTest) -> BoolTerm:
-        """Return the condition that every enabled step from the state `solver.before` is quiet."""
-        claims = (
-            for_all(bound, implies(and_(guard, step.enabled), is_quiet(self.solver.before, step.after)))
-            for bound, guard, step in self._steps
-        )
+    def is_idle(self, is_quiet: StepTest, constant: Collection[int]) -> BoolTerm:
+        """Return the condition that every enabled step from the state `solver.before` is quiet. A quiet step leaves at
+        least the variables with the indices `constant` unchanged."""
+        claims = []
+        for bound, guard, step in self._steps:
+            effects = [is_quiet(self.solver.before, step.after), *self._adds_nothing(step, bound, constant)]
+            claims += [for_all(bound, implies(and_(guard, step.enabled), effect)) for effect in effects]
         return _closed(and_(*claims))
+
+    def _adds_nothing(self, step: ParameterizedStep, bound: list[Any], constant: Collection[int]) -> Iterator[BoolTerm]:
+        """Yield "this set is unchanged" for just the items that the step adds, such as the messages that it sends.
+
+        The claim for all items implies these instances, but z3 has no term that would lead it to them.
+        """
+        for growth in step.growths:
+            write = growth.node
+            if not isinstance(write, ir.Update) or write.operator != "add" or write.target.path:
+                continue
+            variable = write.target.variable
+            if variable in constant and isinstance(write.target.type, SetType):
+                memberships = (state[variable](growth.value) for state in (self.solver.before, step.after))
+                claim = implies(growth.reached, equal_terms(*memberships))
+                yield for_all([var for var in free_variables(claim) if not any(map(var.eq, bound))], claim)
 
     def shares_instance_with(self, rival: int) -> BoolTerm:
         """Return a condition that holds if `solver.transition(rival)` counts for the same `fair_per` values."""

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import itertools
+import time
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from quorate.analyses.prove.liveness.claims import LivenessClaim
-from quorate.analyses.prove.parameterized.small_instance_check import small_instances
+from quorate.analyses.prove.parameterized.small_instance_check import MAX_CPU_SECONDS, small_instances
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.reasons.vacuous import PremiseNotReached
@@ -65,10 +66,14 @@ def search_instances(
 def _results(
     build: ModelBuild, claim: LivenessClaim, varied: Sequence[str], effort: SearchEffort, deadline: Deadline
 ) -> Iterator[tuple[ModelBuild, CheckResult]]:
-    """Yield the result of each search. The small instances end with the first that is too large."""
+    """Yield the result of each search. The small instances end with the first that is too large, or when they
+    have taken `MAX_CPU_SECONDS`."""
     smallest: Iterable[ModelBuild] = small_instances(build, varied, _max_increase(varied)) if varied else ()
     searched = []
+    cpu_deadline = time.process_time() + MAX_CPU_SECONDS
     for instance in itertools.islice(smallest, effort.instances):
+        if time.process_time() > cpu_deadline:
+            break
         searched.append(instance)
         if (result := _search(instance, claim, effort, deadline)) is not None:
             yield instance, result

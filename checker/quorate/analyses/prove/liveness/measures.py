@@ -53,6 +53,8 @@ class Measure:
     def only_moves(self, direction: Direction, old: list[Value], new: list[Value]) -> BoolTerm:
         """Return the condition that no cell moves against `direction` from the state `old` to the state `new`."""
         low, high = map(self.cell, (old, new) if direction == "grows" else (new, old))
+        if equal_terms(low, high) is True:
+            return True
         if not self.is_number:
             return self._for_all_cells(implies(low, high))
         is_limited: BoolTerm = True
@@ -92,9 +94,8 @@ class _Place:
             is_present, value = self.read(state)
             return if_absent if value is None else ite(is_present, value, if_absent)
 
-        return Measure(
-            cell, self.variable, self.bound, self.guard, is_ordered, is_number=not isinstance(if_absent, bool)
-        )
+        is_number = not isinstance(if_absent, bool)
+        return Measure(cell, self.variable, self.bound, self.guard, is_ordered, is_number)
 
 
 def variable_measures(theory: ModelTheory, variable: int, kind: Type) -> list[Measure]:

@@ -183,7 +183,7 @@ class SettlingArgument:
             # The step has an exact encoding in the state before it, but may have none after another step.
             with suppress(CannotEncode):
                 if (support := self._is_forced(fair)) is not None:
-                    fact = Fact(fair.is_idle(self._is_quiet), fair=fair, support=support)
+                    fact = Fact(fair.is_idle(self._is_quiet, self._frozen), fair=fair, support=support)
                     # More has settled since an earlier round, so the new fact implies the old one.
                     self._superseded.update(index for index, old in enumerate(self.facts) if old.fair is fair)
                     self.facts.append(fact)
@@ -206,8 +206,8 @@ class SettlingArgument:
         """Prove that no late step counts as taking `fair`. One that changes only unsettled variables would."""
 
         def counts(rival: int) -> list[BoolTerm]:
-            is_taken, after = self._late_step(rival)
-            return [*given, fair.shares_instance_with(rival), is_taken, not_(self.solver.stutters(self.state, after))]
+            moves = not_(self.solver.stutters(self.state, self._late_successor(rival)))
+            return [*given, fair.shares_instance_with(rival), self._is_late(rival), moves]
 
         return self._refute_each(map(counts, fair.rivals))
 
@@ -234,11 +234,15 @@ class SettlingArgument:
             unchanged += [each.is_unchanged(old, new) for each in self._settled if each.variable not in self._frozen]
         return and_(*unchanged)
 
-    def _late_step(self, action: int) -> tuple[BoolTerm, list[Value]]:
-        """Return a condition that holds if a late step is one of `action`, and the state after it."""
+    def _is_late(self, action: int) -> BoolTerm:
+        """Return a condition that holds if a late step is one of `action`."""
         step = self.solver.transition(action)
-        after = [self.state[variable] if variable in self._frozen else new for variable, new in enumerate(step.after)]
-        return and_(step.enabled, self._is_quiet(self.state, step.after)), after
+        return and_(step.enabled, self._is_quiet(self.state, step.after))
+
+    def _late_successor(self, action: int) -> list[Value]:
+        """Return the state after a late step of `action`."""
+        after = self.solver.transition(action).after
+        return [self.state[variable] if variable in self._frozen else new for variable, new in enumerate(after)]
 
     def _late_steps_ensure(
         self, claim: Callable[[list[Value]], BoolTerm], given: Sequence[BoolTerm] = (), variable: int | None = None
@@ -251,9 +255,9 @@ class SettlingArgument:
         def counterexamples() -> Iterator[list[BoolTerm]]:
             relevant = self._moving_variables() if variable is None else [variable]
             for action in self.solver.actions:
-                if any(self._writes(action, other) for other in relevant):
-                    is_taken, after = self._late_step(action)
-                    yield [*given, is_taken, not_(claim(after))]
+                is_relevant = any(self._writes(action, other) for other in relevant)
+                if is_relevant and (holds := claim(self._late_successor(action))) is not True:
+                    yield [*given, self._is_late(action), not_(holds)]
 
         return self._refute_each(counterexamples())
 

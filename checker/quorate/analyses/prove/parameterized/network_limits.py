@@ -1,4 +1,4 @@
-"""The `within` guards that only keep a network within its capacity, which a parameterized proof does not assume.
+"""The guards that only keep a network within its capacity, which a parameterized proof does not assume.
 
 Ignoring a guard adds transitions, so it is sound. It spares z3 a sum over all messages, whose axioms are instantiated
 with every combination of field values.
@@ -17,7 +17,8 @@ from quorate.language.params import Param
 
 
 def find_network_limits(model: Model, system: ir.System, free: Collection[str]) -> dict[int, int]:
-    """Return the network's variable index for each `within(len(network) < capacity)`, by the `id` of the guard.
+    """Return the network's variable index for each `within` or `require` of `len(network) < capacity`, by the `id` of
+    the guard.
 
     The capacity must be a `free` parameter that no property reads, since such a property may depend on the guard.
     """
@@ -27,7 +28,7 @@ def find_network_limits(model: Model, system: ir.System, free: Collection[str]) 
     for node in walk_ir(system.actions):
         match node:
             case ir.Guard(
-                "within",
+                "within" | "require",
                 ir.Operate(
                     _,
                     "lt",
