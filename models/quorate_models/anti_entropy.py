@@ -8,6 +8,7 @@ from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Set, action, init, require, violates
 from quorate_invariants.dissemination import all_informed, everyone_is_told, implements_dissemination
+from quorate_invariants.liveness_lemmas import holds_own_update
 
 
 class AntiEntropy(Model):
@@ -42,6 +43,7 @@ class AntiEntropy(Model):
     has = Map(N, Set(N), init=set(), durable=True)
 
     properties = [all_informed, everyone_is_told, implements_dissemination]
+    lemmas = [holds_own_update]
 
     @init()
     def own_updates(self):

@@ -9,6 +9,7 @@ from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Set, Var, action, require
 from quorate_invariants.consistency import agrees_in_the_end, always_answers, reads_the_last_write
+from quorate_invariants.liveness_lemmas import latest_write_has_a_source
 
 
 class Consistency(Model):
@@ -51,6 +52,7 @@ class Consistency(Model):
     partitions_left = Int(0, partitions, init=partitions)
 
     properties = [reads_the_last_write, always_answers, agrees_in_the_end]
+    lemmas = [latest_write_has_a_source]
 
     def needs_majority(self):
         """Return whether a replica needs a majority to answer."""

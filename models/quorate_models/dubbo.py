@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from quorate import Bool, Int, Model, Option, Param, Var, action, require, violates
+from quorate_invariants.liveness_lemmas import addresses_are_not_ahead
 from quorate_invariants.registries import calls_survive_outages, finds_the_provider, moves_in_an_outage
 
 
@@ -30,6 +31,7 @@ class Dubbo(Model):
     outages_left = Int(0, outages, init=outages)
 
     properties = [calls_survive_outages, finds_the_provider, moves_in_an_outage]
+    lemmas = [addresses_are_not_ahead]
 
     @action(fair="weak")
     def register(self):

@@ -7,6 +7,7 @@ from __future__ import annotations
 from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Record, action, require, violates
+from quorate_invariants.liveness_lemmas import incarnations_have_started, running_node_lists_its_incarnation
 from quorate_invariants.membership import (
     all_are_up,
     implements_membership,
@@ -52,6 +53,7 @@ class Membership(Model):
     view = Map(N, Map(N, Entry | None), init=None)
 
     properties = [news_of_oneself, view_monotone, implements_membership, known_at_last, all_are_up]
+    lemmas = [incarnations_have_started, running_node_lists_its_incarnation]
 
     @action(i=N)
     def join(self, i):

@@ -8,6 +8,7 @@ from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Set, action, require, violates
 from quorate_invariants.consistency import everybody_has_it, some_miss_it
+from quorate_invariants.liveness_lemmas import blank_before_the_write, missed_write_has_a_hint, write_has_a_source
 
 
 class ReplicaRepair(Model):
@@ -40,6 +41,7 @@ class ReplicaRepair(Model):
     hints = Map(Replica, Set(Replica), init=set())
 
     properties = [everybody_has_it, some_miss_it]
+    lemmas = [write_has_a_source, missed_write_has_a_hint, blank_before_the_write]
 
     @action(fair="weak", r=Replica, reached=Set(Replica))
     def write(self, r, reached):

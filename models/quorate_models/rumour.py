@@ -7,6 +7,7 @@ from __future__ import annotations
 from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Random, action, init, require, violates
+from quorate_invariants.liveness_lemmas import counters_are_below_limit, rumour_has_a_source
 from quorate_invariants.rumour import (
     all_are_hot,
     all_are_told,
@@ -74,6 +75,7 @@ class RumourMongering(Model):
     counted = Map(N, Int(0, k), init=0)
 
     properties = [rumour_dies, nobody_forgets, implements_rumours, all_are_hot, left_out]
+    lemmas = [counters_are_below_limit]
 
     @init(i=N)
     def news(self, i):
@@ -135,6 +137,7 @@ class BackedUpRumours(RumourMongering):
     idea = "Gossip and replication"
 
     properties = [rumour_dies, nobody_forgets, implements_rumours_and_backup, all_are_hot, all_are_told]
+    lemmas = [counters_are_below_limit, rumour_has_a_source]
 
     @action(fair="weak", fair_per=("i", "j"), i=RumourMongering.N, j=RumourMongering.N)
     def anti_entropy(self, i, j):

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from quorate import Int, Map, Model, Node, Param, Var, action, init, require, violates
 from quorate_invariants.dissemination import everybody_hears, nobody_is_deceived, truth_survives
+from quorate_invariants.liveness_lemmas import origin_is_honest
 
 
 class SignedGossip(Model):
@@ -28,6 +29,7 @@ class SignedGossip(Model):
     believes = Map(N, Update, init=0)
 
     properties = [nobody_is_deceived, everybody_hears]
+    lemmas = [origin_is_honest]
 
     @init(origin=N, liar=N)
     def roles(self, origin, liar):

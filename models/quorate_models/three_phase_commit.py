@@ -6,6 +6,7 @@ from enum import Enum
 
 from quorate import Bool, Int, Map, Model, Node, Param, Set, Var, action, require, violates
 from quorate_invariants.commit import all_aborted, all_committed, all_decided, consistent, decision_possible
+from quorate_invariants.liveness_lemmas import precommit_precedes_commits
 from quorate_invariants.nonblocking_commit import (
     aborted_as_told,
     committed_as_told,
@@ -63,7 +64,7 @@ class ThreePhaseCommit(Model):
         all_decided,
         decision_possible,
     ]
-    lemmas = [told_in_phases]
+    lemmas = [told_in_phases, precommit_precedes_commits]
 
     def hears(self, rm):
         """Return whether the coordinator and the resource manager can communicate; otherwise both time out."""

@@ -8,6 +8,11 @@ from enum import Enum
 
 from quorate import Bool, Map, Model, Node, Param, Set, action, require, violates
 from quorate_invariants.deletion import deleted_stays_deleted, deletion_spreads, litter_goes, stored_everywhere
+from quorate_invariants.liveness_lemmas import (
+    blank_before_the_store,
+    receipts_are_true,
+    tombstones_stay_until_all_have_one,
+)
 
 
 class Deletion(Model):
@@ -46,6 +51,7 @@ class Deletion(Model):
     told = Set(Replica, init=set())
 
     properties = [deleted_stays_deleted, deletion_spreads, litter_goes, stored_everywhere]
+    lemmas = [receipts_are_true, tombstones_stay_until_all_have_one, blank_before_the_store]
 
     @action(r=Replica)
     def store(self, r):

@@ -22,6 +22,7 @@ from quorate_invariants.commit_lemmas import (
     orders_are_the_managers,
     prepared_aborts_on_order_only,
 )
+from quorate_invariants.liveness_lemmas import crash_is_within_budget, decision_is_announced
 
 
 class TwoPhaseCommit(Model):
@@ -161,6 +162,7 @@ class ManagerCrashes(TwoPhaseCommit):
     tm_crashed = Bool(init=False)
 
     properties = [consistent, all_decided, decision_possible]
+    lemmas = [*TwoPhaseCommit.lemmas, decision_is_announced, crash_is_within_budget]
     expected = violates(all_decided, found_at={"resource_managers": 1}, hidden_at={"crashes": 0})
 
     @action()

@@ -5,6 +5,7 @@ ATC 2010, sections 2.3 and 4).
 from __future__ import annotations
 
 from quorate import Bool, Int, Map, Model, Node, Option, Param, Set, Var, action, init, require, violates
+from quorate_invariants.liveness_lemmas import committed_writes_survive_one_crash, one_crash_stops_one_server
 from quorate_invariants.zookeeper import (
     fresh_after_sync,
     leader_comes,
@@ -50,6 +51,7 @@ class ZooKeeper(Model):
     due = Var(History, init=0)
 
     properties = [never_back, on_a_majority, fresh_after_sync, leader_comes]
+    lemmas = [one_crash_stops_one_server, committed_writes_survive_one_crash]
 
     # The surviving servers are not a majority
     most_are_down = violates(leader_comes, found_at={"crashes": 2})
