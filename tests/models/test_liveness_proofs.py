@@ -59,7 +59,7 @@ def prove_for_any_size(name, fixed, prop):
     return quorate.prove(model, properties=[prop], unbounded=free), free
 
 
-@pytest.mark.parametrize(("name", "fixed", "prop"), cases(PROOFS, slow={"signed-gossip", "tombstones"}))
+@pytest.mark.parametrize(("name", "fixed", "prop"), cases(PROOFS, slow={"signed-gossip"}))
 def test_shipped_lemmas_prove_liveness(name, fixed, prop):
     result, free = prove_for_any_size(name, fixed, prop)
     assert isinstance(result.verdict, Proved), str(result)
@@ -71,7 +71,7 @@ def test_shipped_lemmas_prove_liveness(name, fixed, prop):
     assert not proof.possible_failures
 
 
-@pytest.mark.parametrize(("name", "fixed", "prop"), cases(BROKEN, slow={"gossip:KeepsFirstVersion"}))
+@pytest.mark.parametrize(("name", "fixed", "prop"), cases(BROKEN, slow=()))
 def test_broken_variant_gets_a_lasso_instead_of_a_proof(name, fixed, prop):
     result, _ = prove_for_any_size(name, fixed, prop)
     assert isinstance(result.verdict, Violated), str(result)
