@@ -7,6 +7,7 @@ from itertools import groupby
 
 from quorate.data.errors import join_names
 from quorate.data.liveness_proof import LivenessExplanation, LivenessOutcome, SettledVariable
+from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.liveness import OutsideLivenessRule, describe_obstacle
 from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
@@ -40,7 +41,7 @@ def _write_proved(page: TextPage, outcome: LivenessOutcome) -> None:
     proof = outcome.proof
     page.blank()
     if not outcome.is_goal:
-        claim = f"{name} (liveness) is proved {format_full_scope(proof.scope)}{format_assumptions([proof])}"
+        claim = f"{name} (liveness) is proved {_format_scope(proof.scope)}{format_assumptions([proof])}"
         page.line((claim, GOOD), indent=2, hang=2)
     fairness = format_fairness(proof.fairness) or "without fairness"
     page.line(f"{name if outcome.is_goal else 'It'} holds {fairness}:", indent=2, hang=2)
@@ -53,6 +54,11 @@ def _write_proved(page: TextPage, outcome: LivenessOutcome) -> None:
         page.line(conclusion, indent=4, hang=2)
     else:
         page.line("The goal then holds." if explanation.settled else "The invariants imply the goal.", indent=4)
+
+
+def _format_scope(scope: ProofScope) -> str:
+    """Describe the scope in full, because it may be narrower than that of the invariants."""
+    return f"only {format_setup(dict(scope.fixed))}" if scope.fixed and not scope.free else format_full_scope(scope)
 
 
 def _settling_sentences(settled: Sequence[SettledVariable]) -> Iterator[str]:
