@@ -18,11 +18,12 @@ def parameters_of(entry):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", ["raft", "paxos", "gossip"])
+@pytest.mark.parametrize("name", ["raft", "paxos", "gossip", "scuttlebutt"])
 def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
     entries = tomllib.loads(files("quorate_models").joinpath(f"suites/{name}.toml").read_text())["check"]
     correct = [parameters_of(entry) for entry in entries if entry["verdict"].startswith("holds")]
-    broken = [entry for entry in entries if entry["verdict"] == "violated"]
+    # A proof may fail beyond the bounds of every search.
+    broken = [entry for entry in entries if entry["verdict"] == "violated" and entry.get("engine") != "prove"]
     assert broken
     for entry in broken:
         needed = parameters_of(entry)
