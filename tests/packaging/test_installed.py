@@ -68,6 +68,7 @@ SHIPPED = [
     "loyal-generals",
     "proof-of-work",
     "proof-of-stake",
+    "scuttlebutt",
     "signed-gossip",
     "gossip-rounds",
     "double-spend",

@@ -26,6 +26,7 @@ from quorate.data.reasons.liveness import (
     PremiseNotUsed,
 )
 from quorate.data.reasons.unproved import NoTimeLeft
+from quorate.data.results import FoundLemma
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proof, Proved, Violated
 from quorate.host.deadline import DeadlineExceeded
@@ -133,7 +134,7 @@ class LivenessDecider:
         proposals = infer_progress_lemmas(
             prover.build, prover.claim, self.invariants, budget, prover.log, assumes_premise=_assumes_premise(failed)
         )
-        tried = {()}
+        tried: set[tuple[FoundLemma, ...]] = {()}
         with suppress(BudgetExhausted, LoadError, CannotEncode):
             for found in proposals:
                 if found in tried:

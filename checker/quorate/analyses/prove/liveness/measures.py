@@ -70,7 +70,7 @@ class Measure:
 
 
 @dataclass(frozen=True)
-class _Place:
+class _VariablePart:
     """A part of a variable, for each value of `bound`. `read` returns whether the part exists in a state, as the
     content of an option may not, and its value. The value is None if the part certainly does not exist."""
 
@@ -79,14 +79,16 @@ class _Place:
     bound: tuple[Any, ...] = ()
     guard: BoolTerm = True
 
-    def part(self, select: Callable[[Value], Value], exists: Callable[[Value], BoolTerm] = lambda _: True) -> _Place:
+    def part(
+        self, select: Callable[[Value], Value], exists: Callable[[Value], BoolTerm] = lambda _: True
+    ) -> _VariablePart:
         def read(state: list[Value]) -> tuple[BoolTerm, Value]:
             is_present, value = self.read(state)
             return (False, None) if value is None else (and_(is_present, exists(value)), select(value))
 
         return replace(self, read=read)
 
-    def for_each(self, bound: list[Any], guard: BoolTerm) -> _Place:
+    def for_each(self, bound: list[Any], guard: BoolTerm) -> _VariablePart:
         return replace(self, bound=(*self.bound, *bound), guard=and_(self.guard, guard))
 
     def measure(self, if_absent: bool | int, *, is_ordered: bool = True) -> Measure:
@@ -102,10 +104,10 @@ def variable_measures(theory: ModelTheory, variable: int, kind: Type) -> list[Me
     """Return the measures of the variable with this index. One with an unbounded integer has none."""
     if has_unbounded_int(kind):
         return []
-    return list(_measures(theory, kind, _Place(variable, lambda state: (True, state[variable]))))
+    return list(_measures(theory, kind, _VariablePart(variable, lambda state: (True, state[variable]))))
 
 
-def _measures(theory: ModelTheory, kind: Type, place: _Place) -> Iterator[Measure]:
+def _measures(theory: ModelTheory, kind: Type, place: _VariablePart) -> Iterator[Measure]:
     match kind:
         case BoolType():
             yield place.measure(False)

@@ -147,7 +147,7 @@ def _as_invariant(model: Model, claim: LivenessClaim, condition: Predicate) -> P
         return Property("invariant", condition, given=f"{condition.__name__} of {claim.name}")
     loops = []
     for name, declaration in claim.prop.each:
-        if model._declared.get(declaration.name or "") is not declaration or declaration.is_variable:
+        if declaration.is_variable or declaration is not model._declared.get(declaration.name or "", object()):
             raise CannotEncode(f"the type of the argument {name} of {claim.name} is not a named type of the model")
         loops.append(f"for each_{name} in m.{declaration.name}")
     code = condition.__code__
