@@ -428,7 +428,7 @@ def test_proof_lists_what_settles_and_the_fairness_that_it_needs():
     assert result.property.proof.fairness == (FairAction("work", "weak"),)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_failed_proof_names_its_obstacle():
     assert apply_rule(Undone).property.verdict.why == DoesNotSettle(("done",))
     assert isinstance(apply_rule(BoundedRestarts).property.verdict.why, OutsideLivenessRule)

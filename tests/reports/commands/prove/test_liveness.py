@@ -145,7 +145,7 @@ def test_lemma_is_inferred_to_exclude_a_stuck_state(prove):
     assert [lemma["condition"] for lemma in report["found"]] == ["not m.is_blocked"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_property_outside_the_rule_is_skipped_by_name(prove):
     code, text = prove("Cut")
     assert code == Exit.HOLDS
