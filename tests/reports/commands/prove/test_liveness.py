@@ -68,6 +68,22 @@ class NeverAsked(Spread):
     blocked_first = until(not_(is_answered), is_asked)
 
 
+class Steps(Model):
+    Worker = Node(2)
+    stage = Map(Worker, Int(0, 2), init=0)
+
+    @process(w=Worker, fair="weak")
+    def work(self, w):
+        yield "first"
+        self.stage[w] = 1
+        yield "second"
+        self.stage[w] = 2
+
+    @eventually
+    def all_finish(self):
+        return all(self.stage[w] == 2 for w in self.Worker)
+
+
 class WithHistory(Spread):
     flips = History(Bool(init=False))
 
@@ -143,6 +159,12 @@ def test_lemma_is_inferred_to_exclude_a_stuck_state(prove):
     code, report = prove("NeedsALemma", "--only", "all_informed", "--format", "json")
     assert (code, report["unbounded"]) == (Exit.HOLDS, ["nodes"])
     assert [lemma["condition"] for lemma in report["found"]] == ["not m.is_blocked"]
+
+
+@pytest.mark.full
+def test_inferred_lemma_may_use_an_atom_of_the_goal(prove):
+    code, report = prove("Steps", "--only", "all_finish", "--format", "json")
+    assert (code, report["unbounded"]) == (Exit.HOLDS, ["Worker"])
 
 
 @pytest.mark.full

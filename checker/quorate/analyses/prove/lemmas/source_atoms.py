@@ -21,6 +21,7 @@ from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
 from quorate.language.actions import Action
 from quorate.language.model import Model
+from quorate.language.properties.ltl import Predicate
 from quorate.language.types import BagType, EnumType, MapType, MessageType, NetworkType, SetType, Type
 
 LOOP_VARIABLES = ("one", "other", "another", "further")
@@ -34,10 +35,14 @@ MAX_ATOM_LENGTH = 160
 FreeTypes = Mapping[str, Type]
 
 
-def extract_templates(model: Model) -> list[AtomTemplate]:
-    """Return the distinct atom templates in the guards, invariants and boolean helpers of a model."""
+def extract_templates(model: Model, conditions: Sequence[Predicate] = ()) -> list[AtomTemplate]:
+    """Return the distinct atom templates in the guards, invariants and boolean helpers of a model, and in further
+    `conditions` on its state."""
     extractor = _TemplateExtractor(with_declared_types(model)[0])
-    templates = dict.fromkeys([*extractor.from_actions(), *extractor.from_invariants(), *extractor.from_helpers()])
+    invariants = [prop.predicate for prop in extractor.model.model_properties() if prop.kind == "invariant"]
+    templates = dict.fromkeys(
+        [*extractor.from_actions(), *extractor.from_predicates([*invariants, *conditions]), *extractor.from_helpers()]
+    )
     return [template for template in templates if len(template.text) <= MAX_ATOM_LENGTH]
 
 
@@ -100,9 +105,8 @@ class _TemplateExtractor:
     def _is_state_independent(self, text: str) -> bool:
         return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model.parameters(), *derived_integers(self.model)}
 
-    def from_invariants(self) -> Iterator[AtomTemplate]:
-        for prop in self.model.model_properties():
-            function = self._try_parse(prop.predicate) if prop.kind == "invariant" else None
+    def from_predicates(self, predicates: Sequence[Predicate]) -> Iterator[AtomTemplate]:
+        for function in map(self._try_parse, predicates):
             if function is not None and function.parameters:
                 self_name = function.parameters[0]
                 yield from self._from_subexpressions(self.inliner.inline(function.tree, self_name), self_name, {})

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.choosable_atoms import choosable_templates
@@ -17,6 +17,7 @@ from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Predicate
 from quorate.language.types import IntType, NodeType
 
 NODE_VARIABLES = 3
@@ -24,11 +25,16 @@ NODE_VARIABLES = 3
 
 
 def vocabulary_schedule(
-    build: ModelBuild, fixed: Collection[str], spaces: StateSpaceCache, budget: WorkBudget
+    build: ModelBuild,
+    fixed: Collection[str],
+    spaces: StateSpaceCache,
+    budget: WorkBudget,
+    conditions: Sequence[Predicate] = (),
 ) -> Iterator[tuple[list[StateSample], Vocabulary, bool]]:
     """Yield (state samples, vocabulary, flag) for increasingly expressive vocabularies, never increasing the `fixed`
-    parameters. The flag is True if some atoms count the nodes that can still join a quorum."""
-    cache, templates = dict[Atom, Property](), extract_templates(build.model)
+    parameters. The flag is True if some atoms count the nodes that can still join a quorum. The atoms of
+    `conditions` are included like those of the invariants."""
+    cache, templates = dict[Atom, Property](), extract_templates(build.model, conditions)
     nodes = {*build.model._node_counts(), *fixed}
     # In voting protocols, many clauses hold with three ballots but fail with four.
     sized = grow_to_fit(build, NODE_VARIABLES, nodes, IntType)

@@ -36,8 +36,10 @@ def infer_progress_lemmas(
 
     Raises the errors of `WorkBudget.spend`, and LoadError or CannotEncode if the model cannot be sampled or encoded.
     """
+    # The conditions of a quantified claim have further arguments, which an atom cannot refer to.
+    conditions = () if claim.prop.each else claim.prop.conditions
     with StateSpaceCache((), budget.deadline.interrupted) as spaces:
-        for samples, vocabulary, sliced in vocabulary_schedule(build, (), spaces, budget):
+        for samples, vocabulary, sliced in vocabulary_schedule(build, (), spaces, budget, conditions):
             first = _StuckStateSearch(samples, vocabulary, invariants, (), budget, log, sliced=sliced)
             for search in itertools.chain([first], first.at_larger_sizes()):
                 assert isinstance(search, _StuckStateSearch)

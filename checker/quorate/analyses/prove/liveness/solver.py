@@ -147,9 +147,10 @@ def _as_invariant(model: Model, claim: LivenessClaim, condition: Predicate) -> P
         return Property("invariant", condition, given=f"{condition.__name__} of {claim.name}")
     loops = []
     for name, declaration in claim.prop.each:
-        if declaration.is_variable or declaration is not model._declared.get(declaration.name or "", object()):
+        type_name = declaration.name or ""
+        if declaration.is_variable or model._declared.get(type_name) is not declaration:
             raise CannotEncode(f"the type of the argument {name} of {claim.name} is not a named type of the model")
-        loops.append(f"for each_{name} in m.{declaration.name}")
+        loops.append(f"for each_{name} in m.{type_name}")
     code = condition.__code__
     arguments = ["m", *(f"each_{name}" for name in code.co_varnames[1 : code.co_argcount])]
     source = "\n".join(
