@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
+from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.obligations import CompleteSearch, Diagnosis
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
@@ -425,7 +426,7 @@ class PossibleFailure:
 
 @dataclass(frozen=True)
 class SkippedProperty:
-    """A liveness, refinement or reachability property, which `prove` skips because it cannot decide it."""
+    """A liveness, refinement or reachability property, which `prove` has not proved and its verdict ignores."""
 
     name: str
     kind: str
@@ -474,6 +475,8 @@ class ProofResult(Renderable):
     scope: ProofScope = field(default_factory=ProofScope)
     diagnosis: Diagnosis = field(default_factory=Diagnosis)
     complete_search: CompleteSearch | None = None
+    liveness: tuple[LivenessOutcome, ...] = ()
+    """The outcome of each liveness property that was attempted."""
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -64,8 +64,11 @@ class ProveOptions:
     Quorate tries to infer missing lemmas, for 20 s or until --max-time. If the proof is still incomplete, the
     counterexample to induction is saved with its diagram.
 
-    Exit code: 0 proved, 10 nothing to prove, 12 violated, 14 assertion, 20 not proved, 75 runtime error in the model,
-    150 load error, 151 bad parameter, 2 usage, 255 internal.
+    Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
+    unless --only names them.
+
+    Exit code: 0 proved, 10 nothing to prove, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in
+    the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)

@@ -14,6 +14,8 @@ if TYPE_CHECKING:
 
 LEMMA_SECONDS = 20.0
 """The default work budget for lemma inference."""
+LIVENESS_SECONDS = 1.0
+"""The work budget for the liveness properties if no property is named."""
 
 
 def prove_with_defaults(
@@ -35,6 +37,7 @@ def prove_with_defaults(
         instance,
         for_any=free_parameters(instance, assignments),
         lemma_time=lemma_time if infers_lemmas else 0.0,
+        liveness_time=LIVENESS_SECONDS,
         max_time=max_time,
         **options,
     )

@@ -29,6 +29,7 @@ from quorate.data.verdict import (
 )
 from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, write_diagnosis
+from quorate_reports.commands.prove.liveness import write_liveness
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope
@@ -90,6 +91,7 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
         write_diagnosis(page, result)
     else:
         write_proof_body(page, result)
+    write_liveness(page, result.liveness)
     if files:
         page.blank()
         write_saved_files(page, files)
