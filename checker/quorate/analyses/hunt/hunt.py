@@ -28,13 +28,14 @@ FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS:
 
 @dataclass(frozen=True)
 class HuntResult:
-    """The outcome of a hunt. `violation` is the violated check, if `strategy` found one, and `instances` counts the
-    parameter assignments that were tried."""
+    """The outcome of a hunt. `violation` is the violated check, if `strategy` found one at the parameter
+    `values`. `instances` counts the assignments that were tried."""
 
     instances: int
     seconds: float
     violation: CheckResult | None = None
     strategy: Strategy | None = None
+    values: Values | None = None
 
 
 def hunt(
@@ -71,7 +72,7 @@ def hunt(
             if values not in tried:
                 tried.append(values)
             if _is_bug(result):
-                return HuntResult(len(tried), time.process_time() - started, result, strategy)
+                return HuntResult(len(tried), time.process_time() - started, result, strategy, values)
             if isinstance(result.verdict, Inconclusive):
                 unfinished.append((strategy, values))
         # Random walks never finish, but have little to add once the other searches have.

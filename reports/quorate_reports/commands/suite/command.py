@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fnmatch
 import json
+import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -23,12 +24,14 @@ from quorate_reports.cli.options import (
     shell_command,
     variadic_argument,
 )
+from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import require_writable
 from quorate_reports.commands.suite.answer import AnswerKind, SuiteAnswer, decide_answer
 from quorate_reports.commands.suite.baseline import format_baseline, read_baseline, with_differences
 from quorate_reports.commands.suite.behavior import describe_changes
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
+from quorate_reports.commands.suite.hunt import BugHunter
 from quorate_reports.commands.suite.outcome import BaselineCounts, EntryOutcome
 from quorate_reports.commands.suite.progress import SuiteProgressTable
 from quorate_reports.commands.suite.report import SuiteReport, format_junit, format_markdown, report_to_data
@@ -126,11 +129,12 @@ class TestCommand:
         searched = [_entry_key(outcome.entry) for outcome in outcomes if outcome.counts is not None]
         new = tuple(name for path, name in searched if baselines.get(path) and name not in baselines[path])
         big = sum(entry.size == BIG_SIZE for entry in entries) if not options.all and not options.only else 0
-        answer = decide_answer(outcomes, has_stale_checks=bool(stale))
+        answer, hunt_notes = self._decide(outcomes, has_stale_checks=bool(stale))
         # Next to a counterexample, changes of behavior are only noise. JSON and JUnit list the counts instead.
         shows_changes = answer.kind is not AnswerKind.BROKEN and options.format not in ("json", "junit")
         changes = describe_changes(outcomes, self.interrupted) if shows_changes else ()
         notes = [outcome.warning for outcome in outcomes if outcome.warning is not None]
+        notes += hunt_notes
         notes += self._baseline_advice(suites, answer, new, stale)
         if big:
             notes.append(describe_note(BigChecksSkipped(big)))
@@ -148,6 +152,20 @@ class TestCommand:
             changes=changes,
             notes=tuple(notes),
         )
+
+    def _decide(self, outcomes: Sequence[EntryOutcome], *, has_stale_checks: bool) -> tuple[SuiteAnswer, list[str]]:
+        """Return the answer, after a hunt for the bug behind each lost proof, and notes on the hunts that failed."""
+        status = StatusLine(sys.stderr, width=self.errors.width)
+
+        def show(activity: str) -> None:
+            if not self.options.quiet:
+                status.show(f"hunting for a bug: {activity}")
+
+        hunter = BugHunter(outcomes, self.interrupted, show)
+        try:
+            return decide_answer(outcomes, has_stale_checks=has_stale_checks, hunt=hunter.hunt), hunter.notes
+        finally:
+            status.clear()
 
     def _baseline_advice(
         self, suites: Sequence[Suite], answer: SuiteAnswer, new: Sequence[str], stale: Sequence[str]

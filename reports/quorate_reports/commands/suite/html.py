@@ -9,6 +9,7 @@ from markupsafe import Markup
 
 from quorate.data.trace import Trace
 from quorate_reports.commands.suite.behavior import BehaviorChange
+from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.diagrams.sequence.diagram import build_diagram
@@ -121,7 +122,7 @@ def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[Fail
     sections = []
     for outcome in report.failures:
         viewer = viewers.get(id(outcome))
-        trace = outcome.counterexample
+        trace = next(iter(obligation_traces(outcome)), outcome.counterexample)
         section = FailureSection(
             anchor=anchors[id(outcome)],
             name=printable(outcome.entry.name),

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from quorate.data.errors import join_names
 from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
+from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proved
+from quorate_reports.commands.prove.diagnosis import describe_complete_search, explain_obligation, obligation_headline
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.step_labels import with_step_labels
 
@@ -19,6 +21,14 @@ def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
     unproved = [item.name for item in result.properties if not isinstance(item.verdict, Proved)]
     lines = [f"not proved: {join_names(unproved)}" if unproved else result.verdict.reason]
     lines += [f"no proof for any size: {diagnostic.message}" for diagnostic in result.refused[:1]]
+    if result.complete_search is not None:
+        lines.append(describe_complete_search(result.complete_search))
+    if obligations := result.diagnosis.obligations:
+        for obligation in obligations[:MAX_OBLIGATIONS]:
+            lines.append(f"{obligation_headline(obligation)}. {' '.join(explain_obligation(obligation, result))}")
+        if len(obligations) > MAX_OBLIGATIONS:
+            lines.append(f"and {len(obligations) - MAX_OBLIGATIONS} more")
+        return lines
     # An obligation that only relies on an unproved lemma is a consequence, not a cause.
     gaps = [gap for gap in result.gaps or result.instance_gaps if not isinstance(gap, LemmaUnproved)]
     lines += [f"failed obligation: {describe_proof_gap(gap)}" for gap in gaps[:MAX_OBLIGATIONS]]
@@ -27,3 +37,9 @@ def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
     if unproved and not gaps:
         lines.append(result.verdict.reason)
     return lines
+
+
+def obligation_traces(outcome: EntryOutcome) -> list[Trace]:
+    """Return the counterexamples to the obligations that cause a lost proof, or none for any other outcome."""
+    obligations = outcome.proof.diagnosis.obligations if outcome.proof is not None and outcome.is_lost_proof else ()
+    return [obligation.trace for obligation in obligations[:MAX_OBLIGATIONS] if obligation.trace is not None]

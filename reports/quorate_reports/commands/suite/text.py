@@ -15,6 +15,7 @@ from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.suite.behavior import BehaviorChange
 from quorate_reports.commands.suite.config import SuiteEntry
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
+from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings, stale_message
 from quorate_reports.commands.suite.table import write_results, write_summary_rows, write_variants
@@ -107,6 +108,10 @@ class SuiteTextWriter:
         if trace is not None and entry.engine != "replay":
             paths = self._save_trace(entry, trace, sanitize_file_name(entry.name), with_graph=True)
             for path in (path for path in paths if path.suffix != ".dot"):
+                page.verbatim(f"saved {path}", indent=4)
+        for cause in obligation_traces(outcome):
+            paths = self._save_trace(entry, cause, default_out_folder(entry.model).name, with_graph=False)
+            for path in (path for path in paths if path.suffix == ".svg"):
                 page.verbatim(f"saved {path}", indent=4)
         page.line(("reproduce: ", DIM), entry.command, indent=4, wraps=False)
         page.blank()

@@ -291,3 +291,19 @@ def test_invalid_note_is_rejected(run_suite, line):
     result = run_suite()
     assert result.code == Exit.USAGE
     assert "help: " in result.err
+
+
+@pytest.mark.slow
+def test_a_hunt_turns_a_lost_proof_into_a_counterexample_and_a_check(quorate, tmp_path, monkeypatch):
+    """Nine guests are beyond the suite's searches, and beyond the small instances that a failed proof searches."""
+    monkeypatch.chdir(tmp_path)
+    Path("room.py").write_text(MODEL.replace(GUARD, "require(self.is_free() or self.guests > 8)"))
+    suite = SEARCH.replace("2..4", "7..8") + PROOF
+    Path("quorate.toml").write_text(suite)
+    outcome = quorate("test", "-q", "--workers", "1")
+    assert outcome.code == Exit.SAFETY
+    assert "Broken" in outcome.out
+    added = re.search(r"\[\[check\]\].*?(?=#)", outcome.out, re.DOTALL)[0]
+    assert "guests = 9" in added
+    Path("quorate.toml").write_text(added)
+    assert quorate("test", "-q", "--workers", "1").code == Exit.SAFETY

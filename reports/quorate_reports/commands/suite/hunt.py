@@ -1,0 +1,104 @@
+"""The hunt for a bug behind a lost proof, at parameter values that the suite does not search."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from quorate.data.errors import join_names
+from quorate.data.trace import TEMPORAL_KINDS
+from quorate.data.verdict import Proved
+from quorate_reports.cli.faults import load_with_faults
+from quorate_reports.commands.suite.answer import FoundBug
+from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.commands.suite.runner import expand_parameters
+from quorate_reports.text.wording import pluralize
+
+HUNT_SECONDS = 120.0
+"""The CPU time for all hunts of a run. A check's `max_time` lowers it."""
+
+
+class BugHunter:
+    """The hunts of one run. `notes` describes those that found nothing."""
+
+    def __init__(
+        self, outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
+    ) -> None:
+        self.outcomes = outcomes
+        self.interrupted = interrupted
+        self.on_progress = on_progress
+        self.seconds_left = HUNT_SECONDS
+        self.notes: list[str] = []
+
+    def hunt(self, lost: EntryOutcome) -> FoundBug | None:
+        """Look for a violation of any safety property of the model, by raising the parameters that were `any`."""
+        entry = lost.entry
+        unproved = [item for item in lost.properties if not isinstance(item.verdict, Proved)]
+        # A failed liveness proof has already searched small instances for a lasso.
+        is_liveness = bool(unproved) and all(item.kind in TEMPORAL_KINDS for item in unproved)
+        if "any" not in entry.parameters.values() or is_liveness or self.seconds_left <= 0 or self.interrupted():
+            return None
+        # Imported lazily because a passing run does not need them.
+        from quorate.analyses.hunt.hunt import hunt
+        from quorate.compiler.build import ModelBuild
+
+        model = load_with_faults(entry.spec, entry.faults)
+        free, (point,) = expand_parameters(entry, model)
+        result = hunt(
+            ModelBuild(model(**point)),
+            free,
+            self._searched_values(lost),
+            properties=self._claimed_properties(entry),
+            seconds=min(self.seconds_left, entry.limits.get("max_time", HUNT_SECONDS)),
+            interrupted=self.interrupted,
+            on_progress=self.on_progress,
+        )
+        self.seconds_left -= result.seconds
+        if result.violation is None:
+            instances = pluralize(result.instances, "configuration")
+            self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation")
+            return None
+        assert result.values is not None
+        parameters = {**entry.parameters, **{name: str(value) for name, value in result.values.items()}}
+        trace = result.violation.trace
+        violated = () if trace is None or trace.property is None else (trace.property,)
+        check = replace(entry, engine="check", parameters=parameters, properties=violated, limits={}, pinned=())
+        return FoundBug(check, result.violation, _format_check(check))
+
+    def _searched_values(self, lost: EntryOutcome) -> list[Mapping[str, int]]:
+        """Return the integer parameters of each passing search of the proof's model or of a subclass."""
+        assert lost.model is not None
+        searched = []
+        for outcome in self.outcomes:
+            facts = outcome.model
+            is_search = outcome.counts is not None and outcome.counterexample is None
+            if is_search and facts is not None and lost.model.lineage[0] in facts.lineage:
+                searched.append({**facts.numbers, **({} if facts.nodes is None else {facts.nodes: facts.size})})
+        return searched
+
+    def _claimed_properties(self, proof: SuiteEntry) -> list[str]:
+        """Return the safety properties that the suite expects the model to have. It may leave out false ones."""
+        results = [
+            item
+            for outcome in self.outcomes
+            if outcome.entry.spec == proof.spec and outcome.entry.verdict != "violated"
+            for item in outcome.properties
+        ]
+        return list(dict.fromkeys(item.name for item in results if item.kind in ("invariant", "step_invariant")))
+
+
+def _format_check(entry: SuiteEntry) -> str:
+    """Return the `[[check]]` table of a search."""
+    values = (
+        f"{name} = {value if value.lstrip('-').isdigit() else json.dumps(value)}"
+        for name, value in entry.parameters.items()
+    )
+    lines = ["[[check]]", f"model = {json.dumps(entry.model)}", f"parameters = {{ {', '.join(values)} }}"]
+    if entry.properties:
+        lines.append(f"properties = {json.dumps(entry.properties)}")
+    if entry.faults:
+        budgets = (budget.replace("=", " = ") for budget in str(entry.faults).split(","))
+        lines.append(f"faults = {{ {', '.join(budgets)} }}")
+    return "\n".join([*lines, "# If this search is too large, copy the saved .trace.json to traces/ instead."])
