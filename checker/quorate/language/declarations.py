@@ -114,10 +114,10 @@ class Declaration(metaclass=UsageHintMeta):
             setattr(owner, "_has_history", True)  # noqa: B010 - the owner may be a mixin
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
-        return self if instance is None else instance._read(self)
+        return self if instance is None else instance._interpreter.read(instance, self)
 
     def __set__(self, instance: Any, value: Any) -> None:
-        instance._write(self, value)
+        instance._interpreter.write(instance, self, value)
 
     def resolve(self, resolver: Resolver) -> Type:
         """Return the concrete type for the resolver's parameter values. Raise ParameterError if it is invalid."""

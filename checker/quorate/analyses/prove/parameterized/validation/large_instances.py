@@ -107,7 +107,7 @@ def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
     in_use = {**model.parameters_in_use, **values}
     resolver = _UnlimitedResolver(in_use, capacity_scale(model._node_counts(), in_use))
     instance = copy.copy(model)
-    object.__setattr__(instance, "parameters_in_use", in_use)
+    instance._meta.parameters_in_use = in_use
     try:
         # Resolving the model as a whole would turn this error into a LoadError.
         for declared in model._declared.values():
