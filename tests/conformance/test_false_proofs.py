@@ -20,7 +20,7 @@ def reached(model, random, walks=3):
         state = start
         for _ in range(5 * len(nodes)):
             arguments = {"i": random.choice(nodes), "j": random.choice(nodes)}
-            step = model._run_action(random.choice(model.actions), arguments, state)
+            step = model._interpreter.run_action(random.choice(model.actions), arguments, state)
             state = state if step is None or step.state is None else step.state
             states[state] = None
     return list(states)

@@ -107,7 +107,7 @@ def test_every_possible_return_in_random_histories(name, histories):
     def after(state, method, *arguments):
         working = model.at(state, frozen=False)
         getattr(working, method)(*arguments)
-        return model._make_state(working._working)
+        return model._interpreter.make_state(working._working)
 
     for _ in range(histories):
         [state], history, pending = model.initial_states(), (), {}

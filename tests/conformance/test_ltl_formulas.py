@@ -112,7 +112,7 @@ class Case:
         found = []
         for here in sorted(self.starts):
             state = {name: model.variables[name].check(one) for name, one in (values | {"here": here}).items()}
-            found.append(Transition("init", {}, model._make_state(dict(declared.state) | state)))
+            found.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
         object.__setattr__(model, "initial_transitions", lambda: iter(found))
         return model
 

@@ -70,7 +70,7 @@ class ModelBuild:
 
     def with_parameters(self, values: Mapping[str, Any]) -> ModelBuild:
         """Return the build for other parameter values. Raise ParameterError or LoadError if they are invalid."""
-        model = type(self.model)(**(dict(self.model.parameters_in_use) | dict(values)))
+        model = type(self.model)(**(dict(self.model._meta.parameters_in_use) | dict(values)))
         other = self._by_parameters.get(_parameter_key(model))
         if other is None:
             other = self._by_parameters[_parameter_key(model)] = ModelBuild(model, self.cache_dir)
@@ -92,7 +92,7 @@ def _build_with_history(build: ModelBuild) -> ModelBuild:
 
 
 def _parameter_key(model: Model) -> tuple[tuple[str, Any], ...]:
-    return tuple(model.parameter_values.items())
+    return tuple(model._meta.parameter_values.items())
 
 
 def as_build(model: Model | type[Model] | ModelBuild, cache_dir: Path | None) -> ModelBuild:

@@ -82,7 +82,7 @@ def _guess_type(parameter: ast.arg, types: Mapping[str, Type]) -> str:
 
 def declaration_errors(model: Model) -> Iterator[Diagnostic]:
     """Yield errors for ill-typed initial values, duplicate names, and `and`/`or`/`not` in temporal formulas."""
-    for name, message in model.unfit_initial_values().items():
+    for name, message in model._interpreter.unfit_initial_values().items():
         declared = find_declaration(type(model), name)
         span = None if declared is None else declared.keyword_span("init")
         hint = _initial_value_hint(model, name)
@@ -97,14 +97,14 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
             yield Diagnostic("Q609", problem, replaced, "rename or remove one of them")
     # Deduplicate, because classes in one module share its top-level assignments.
     yield from dict.fromkeys(error for owner in user_classes(type(model)) for error in boolean_operator_errors(owner))
-    for action in model.actions:
+    for action in model._meta.actions:
         # Only CPython runs these filters, so the lowering does not see them.
         if reads_history(type(model), [action.fair_filter]):
             problem = f"the fairness of {action.name} depends on a history variable"
             yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
     yield from stale_receiver_errors(model)
     seen: dict[str, Property] = {}
-    for prop in (*model.model_properties(), *model.constraints()):
+    for prop in (*model._meta.model_properties(), *model._meta.constraints()):
         if prop.name in seen:
             span = declaration_span(model, prop.name)
             yield Diagnostic("Q607", f"there are two properties named {prop.name}", span, "rename one of them")
@@ -115,8 +115,8 @@ def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
     """Warn about unused collection types, which are probably state variables that lack `init=`."""
     collections = {
         name: find_declaration(type(model), name)
-        for name, kind in model.types.items()
-        if name not in model.variables
+        for name, kind in model._meta.types.items()
+        if name not in model._meta.variables
         and isinstance(kind, MapType | SetType | SeqType | BagType | OptionType)
         and kind.name == name
     }
@@ -124,13 +124,13 @@ def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
     for name, declared in collections.items():
         if declared is not None and declared.value is not None and name not in used:
             message = f"{name} has no init=, so it declares an unused type, not a state variable"
-            suggestion = suggest_init(type(model), name, model.types[name])
+            suggestion = suggest_init(type(model), name, model._meta.types[name])
             hint = f"write {suggestion or 'init= with an initial value'} to make it a state variable"
             yield Diagnostic("Q905", message, declared.span(), hint, "warning")
 
 
 def _initial_value_hint(model: Model, name: str) -> str | None:
-    kind = model.variables[name]
+    kind = model._meta.variables[name]
     if isinstance(kind, MapType) and isinstance(model._declared[name].init, dict):
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"
@@ -145,18 +145,18 @@ def _initial_value_hint(model: Model, name: str) -> str | None:
 
 def uninitialized_errors(model: Model, inits: Sequence[tuple[SourceFunction, ir.ActionIR]]) -> Iterator[Diagnostic]:
     """Yield an error for each `init=...` variable that some `@init` method leaves unassigned, or if there is none."""
-    deferred = [name for name in model.variables if model._declared[name].init is ...]
-    if not any(action.kind == "init" for action in model.actions):
+    deferred = [name for name in model._meta.variables if model._declared[name].init is ...]
+    if not any(action.kind == "init" for action in model._meta.actions):
         for name in deferred:
             declared = find_declaration(type(model), name)
             span = None if declared is None else declared.keyword_span("init")
-            suggestion = suggest_init(type(model), name, model.variables[name])
+            suggestion = suggest_init(type(model), name, model._meta.variables[name])
             hint = f"write {suggestion}; or an @init method that assigns self.{name}"
             if suggestion is None:
                 hint = f"write an @init method that assigns self.{name}"
             yield Diagnostic("Q606", f"{name} is never initialized", span, hint)
         return
-    names = list(model.variables)
+    names = list(model._meta.variables)
     for function, action in inits:
         assigned = write_set(action.body)
         for name in deferred:

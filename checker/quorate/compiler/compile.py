@@ -46,14 +46,16 @@ class ModelCompiler:
     def system(self, selected: Sequence[Property] | None = None) -> ir.System:
         """Return the IR with the selected properties, by default all. Raise LoadError with all errors in the actions
         and these properties, in source order."""
-        key = self.model.model_properties() if selected is None else tuple(selected)
+        key = self.model._meta.model_properties() if selected is None else tuple(selected)
         if key not in self._systems:
             self._systems[key] = self._build_system(key)
         return self._systems[key]
 
     def _build_system(self, selected: tuple[Property, ...]) -> ir.System:
         model, actions = self.model, self._compiled_actions
-        properties, constraints = ([*map(self._compile_property, group)] for group in (selected, model.constraints()))
+        properties, constraints = (
+            [*map(self._compile_property, group)] for group in (selected, model._meta.constraints())
+        )
         compiled = [actions, *properties, *constraints]
         errors = dict.fromkeys(error for part in (*compiled, self._declarations) for error in part.errors)
         if errors:
@@ -83,7 +85,9 @@ class ModelCompiler:
 
     @functools.cached_property
     def _compiled_actions(self) -> _CompiledPart:
-        return self._collect(lambda: (*_lower_actions(self._shared, self.model.actions), *_loss_actions(self.model)))
+        return self._collect(
+            lambda: (*_lower_actions(self._shared, self.model._meta.actions), *_loss_actions(self.model))
+        )
 
     def _compile_property(self, declared: Property) -> _CompiledPart:
         if isinstance(declared, Refinement):
@@ -142,7 +146,7 @@ def _lower_condition(shared: SharedScope, declared: Property, predicate: Callabl
     """Lower one predicate of a property. On errors, record them in `shared` and return None."""
     lowerer = BodyLowerer(shared, pure=True)
     if (model := shared.model)._has_history:
-        is_lemma = declared not in (*model.model_properties(), *model.constraints())
+        is_lemma = declared not in (*model._meta.model_properties(), *model._meta.constraints())
         lowerer.sees_history = is_lemma or declared in model._selected_lemmas
     name = declared.name if declared.goal is None else predicate.__name__
     before = dict(shared.diagnostics)
@@ -169,7 +173,7 @@ def _init_errors(shared: SharedScope) -> list[Diagnostic]:
 
 def _lower_inits(shared: SharedScope) -> Iterator[tuple[Action, ir.ActionIR]]:
     """Yield each `@init` method that can be lowered, with its IR."""
-    for action in shared.model.actions:
+    for action in shared.model._meta.actions:
         if action.kind == "init":
             lowerer = BodyLowerer(shared, pure=False)
             lowered = lowerer.lower_to_fixpoint(action.body, partial(lowerer.lower_action, action, None, None))
@@ -188,15 +192,15 @@ def _receive_sources(model: Model, action: Action) -> Sequence[tuple[int | None,
     """Return the (network index, message type) pairs that an action receives from, or [(None, None)]."""
     if action.message is None:
         return [(None, None)]
-    networks = [(i, kind) for i, kind in enumerate(model.variables.values()) if isinstance(kind, NetworkType)]
+    networks = [(i, kind) for i, kind in enumerate(model._meta.variables.values()) if isinstance(kind, NetworkType)]
     return [(i, message) for i, kind in networks for message in kind.carried_types(action.message)] or [(None, None)]
 
 
 def _loss_actions(model: Model) -> list[ir.ActionIR]:
     """Return the actions that drop a message from a lossy network. Each receives a message and does nothing."""
     actions = []
-    for step, name in loss_actions(model.variables).items():
-        kind, index = model.variables[name], list(model.variables).index(name)
+    for step, name in loss_actions(model._meta.variables).items():
+        kind, index = model._meta.variables[name], list(model._meta.variables).index(name)
         assert isinstance(kind, NetworkType)
         contents = ir.Variable(kind.contents, index)
         for option, message in enumerate(kind.messages):

@@ -157,7 +157,10 @@ class Fingerprinter:
 
     def _describe_enums(self) -> list[str]:
         """Describe the integer enums in the model's types, whose values determine how their members compare."""
-        kinds = [*self.model.types.values(), *(kind for a in self.model.actions for kind in a.arg_types.values())]
+        kinds = [
+            *self.model._meta.types.values(),
+            *(kind for a in self.model._meta.actions for kind in a.arg_types.values()),
+        ]
         for kind in kinds:  # the list grows
             kinds += kind.parts
         return sorted({_describe_enum(kind.enum) for kind in kinds if isinstance(kind, EnumType)} - {""})
@@ -180,10 +183,10 @@ class Fingerprinter:
 
     def _model_attributes(self, name: str) -> Iterator[tuple[str, Any]]:
         """Yield the definitions of a model attribute. Skip state variables, whose types are compared separately."""
-        if name in self.model.variables:
+        if name in self.model._meta.variables:
             return
-        if name in self.model.types:
-            yield name, self.model.types[name]
+        if name in self.model._meta.types:
+            yield name, self.model._meta.types[name]
             return
         for base in self._classes():
             if name in vars(base) and not self._adds_only_history(vars(base)[name]):
@@ -203,7 +206,7 @@ class Fingerprinter:
             case Type() | enum.EnumMeta():
                 return canonical_type(value)
             case Expression():
-                return self._describe_value(value.resolve(self.model.parameters_in_use), closure)
+                return self._describe_value(value.resolve(self.model._meta.parameters_in_use), closure)
             case tuple() | list() | set() | frozenset() | dict() if value:
                 texts = [
                     self._describe_value(item, closure)

@@ -73,7 +73,7 @@ def _errors_at(model: type[Model], values: Mapping[str, Constant]) -> Iterator[D
 def _parameter_variants(model: type[Model]) -> Iterator[dict[str, Constant]]:
     """Yield parameter overrides that may enable branches that the default values eliminate."""
     tested = {name for owner in user_classes(model) for name in attributes_in_conditions(owner)}
-    params = {name: param for name, param in model.parameters().items() if name in tested}
+    params = {name: param for name, param in model._meta.parameters().items() if name in tested}
     flipped = {name: not param.default for name, param in params.items() if isinstance(param.default, bool)}
     if len(flipped) > 1:
         yield dict(flipped)
@@ -118,9 +118,9 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
         # A history update also counts as a use. History variables shift the indices.
         full = compile_model(with_history(model), ())
         names = {full.variables[index][0] for index in read_set(full.actions)}
-        reads |= {index for index, name in enumerate(model.variables) if name in names}
+        reads |= {index for index, name in enumerate(model._meta.variables) if name in names}
     query_names = {name for function in _probability_functions(model) for name in referenced_names(function.__code__)}
-    for index, (name, kind) in enumerate(model.variables.items()):
+    for index, (name, kind) in enumerate(model._meta.variables.items()):
         # A variable that only @init sets is a constant within each execution.
         set_by_init = model._declared[name].init is ...
         # A deliberately buggy variant inherits all variables of the correct protocol.
@@ -161,15 +161,19 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
     methods = {value for value in attributes if isinstance(value, FunctionType)}
     functions: list[Any] = [*methods, *(value.body for value in attributes if isinstance(value, ActionDeclaration))]
     functions += [value.fget for value in attributes if isinstance(value, property) and value.fget is not None]
-    for prop in (*model.model_properties(), *model.model_lemmas(), *model.constraints()):
+    for prop in (*model._meta.model_properties(), *model._meta.model_lemmas(), *model._meta.constraints()):
         functions += prop.functions
-    queries = model._probabilistic_queries()
+    queries = model._meta.probabilistic_queries()
     functions += _probability_functions(model)
     called = {name for function in functions for name in referenced_names(function.__code__)}
     called |= {query.name for query in queries} | {query.reward_name for query in queries}
-    listed = (*model.model_properties(), *model.model_lemmas())
+    listed = (*model._meta.model_properties(), *model._meta.model_lemmas())
     called |= {function.__name__ for prop in listed for function in prop.functions}
-    used = called | {action.name for action in model.actions} | {prop.name for prop in model.model_properties()}
+    used = (
+        called
+        | {action.name for action in model._meta.actions}
+        | {prop.name for prop in model._meta.model_properties()}
+    )
     # An undecorated method that overrides a transaction is also a transaction.
     used |= {
         name for base in type(model).__mro__ for name, attr in vars(base).items() if hasattr(attr, "overridden_by")
@@ -184,14 +188,18 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
 
 def _probability_functions(model: Model) -> list[FunctionType]:
     """Return the predicates and reward functions of the model's probabilistic properties."""
-    functions = [function for query in model._probabilistic_queries() for function in (query.predicate, query.reward)]
+    functions = [
+        function for query in model._meta.probabilistic_queries() for function in (query.predicate, query.reward)
+    ]
     return [function for function in functions if isinstance(function, FunctionType)]
 
 
 def _is_invariant_like(model: Model, code: CodeType) -> bool:
     """Return whether a function takes only `self`, reads the state, and does not look like an action."""
     has_args = code.co_argcount != 1 or code.co_kwonlyargcount or code.co_flags & (CO_VARARGS | CO_VARKEYWORDS)
-    return not (has_args or _is_action_like(code)) and not model.variables.keys().isdisjoint(referenced_names(code))
+    return not (has_args or _is_action_like(code)) and not model._meta.variables.keys().isdisjoint(
+        referenced_names(code)
+    )
 
 
 def _is_action_like(code: CodeType) -> bool:
@@ -215,7 +223,7 @@ def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
         if (
             not write_set(action.body)
             and not has_assert(action.body)
-            and action.name not in loss_actions(model.variables)
+            and action.name not in loss_actions(model._meta.variables)
         ):
             message = f"{action.name} changes nothing: it writes no state variable"
             hint = "add the action's effect, or remove the action"
@@ -225,7 +233,7 @@ def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
 
 def _lint_guards_after_writes(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about each `require` that reads a variable that the same step has already written."""
-    names = list(model.variables)
+    names = list(model._meta.variables)
     for action in system.actions:
         # A database's possible steps repeat a statement with generated guards.
         if is_possible_step(step_label(model, action.name)):

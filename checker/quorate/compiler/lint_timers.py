@@ -15,16 +15,16 @@ from quorate.language.types import NodeType
 
 def crashed_timer_warnings(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about each timer whose handlers, the actions that read and write it, do not run when the timer does."""
-    node_type = model.types.get(str(model._failing))
+    node_type = model._meta.types.get(str(model._failing))
     if "crash" not in model.fault_actions or not isinstance(node_type, NodeType):
         return
     # Imported lazily, because most models have no injected faults.
     from quorate.language.faults.guards import FaultGuards
 
     guards = FaultGuards(model, node_type, ["crash"])
-    actions = {a.name: a for a in model.actions if a.name != TICK and a.name not in model.fault_actions}
+    actions = {a.name: a for a in model._meta.actions if a.name != TICK and a.name not in model.fault_actions}
     for name in timer_variables(type(model)):
-        index = list(model.variables).index(name)
+        index = list(model._meta.variables).index(name)
         handlers = [a for a in system.actions if a.name in actions and index in read_set(a.body) & write_set(a.body)]
         # The number of nodes that must be up for each handler to run.
         needed = {a.name: guards.count_required_up(actions[a.name]) for a in handlers}

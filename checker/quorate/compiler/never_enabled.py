@@ -47,8 +47,8 @@ class _ParametricBoundFinder(declarations.Resolver):
 def _parametric_variables(model: Model) -> frozenset[int]:
     """Return the indices of the variables whose integer ranges depend on parameters."""
     indices = set()
-    for index, name in enumerate(model.variables):
-        finder = _ParametricBoundFinder(model.parameters_in_use)
+    for index, name in enumerate(model._meta.variables):
+        finder = _ParametricBoundFinder(model._meta.parameters_in_use)
         model._declared[name].resolve(finder)
         if finder.is_parametric:
             indices.add(index)

@@ -32,7 +32,7 @@ class TypeClash:
         name = self.first.describe()
         stale = [kind for kind in (self.first, self.second) if not _denotes(model, type(model), kind)]
         holders = [
-            variable for variable, kind in model.variables.items() if any(t in stale for t in _named_parts(kind))
+            variable for variable, kind in model._meta.variables.items() if any(t in stale for t in _named_parts(kind))
         ]
         users = join_names(holders) or f"the actions that use the inherited {name}"
         return f"redeclare {users} with {type(model).__name__}.{name}, or give the two types different names"
@@ -50,9 +50,9 @@ def find_type_clash(left: Type, right: Type) -> TypeClash | None:
 
 def stale_receiver_errors(model: Model) -> Iterator[Diagnostic]:
     """Yield an error for each handler that would never receive a message because the network carries its namesake."""
-    networks = [kind for kind in model.variables.values() if isinstance(kind, NetworkType)]
+    networks = [kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType)]
     carried = [message for network in networks for message in network.messages]
-    for action in model.actions:
+    for action in model._meta.actions:
         for message in () if action.message is None else action.message.options:
             namesake = next((other for other in carried if other.name == message.name), None)
             if namesake is not None and message not in carried:

@@ -66,7 +66,7 @@ def compile_mapping(
         hint = "declare an Int instead of the Version, in both models"
         raise LoadError(message, diagnostics=(Diagnostic("Q617", message, span, hint),))
     if mapping is None:
-        unmatched = [name for name, kind in abstract.items() if model.variables.get(name) != kind]
+        unmatched = [name for name, kind in abstract.items() if model._meta.variables.get(name) != kind]
         if unmatched:
             message = f"{type(model).__name__} has no variable matching {', '.join(unmatched)} of the abstract model"
             hint = "pass a refinement mapping that returns a dict of the abstract variables: refines(Voting, as_voting)"
@@ -86,7 +86,7 @@ def compile_mapping(
             for name, value in values.items()
             if isinstance(value, ast.Attribute)
             and ast.unparse(value.value) == function.parameters[0]
-            and model.variables.get(value.attr) == abstract[name]
+            and model._meta.variables.get(value.attr) == abstract[name]
         }
     kinds = {
         name: kind.contents if isinstance(kind, NetworkType) else kind
@@ -96,7 +96,7 @@ def compile_mapping(
     extra = {MAPPED_PREFIX + name: TypedVariable(kind) for name, kind in kinds.items()} | {
         MAPPED_FLAG: TypedVariable(BoolType())
     }
-    extended = derive_model(type(model), extra)(**model.parameters_in_use)
+    extended = derive_model(type(model), extra)(**model._meta.parameters_in_use)
     tree.decorator_list = []
     tree.body[-1:] = _store_statements(tree.args.args[0].arg, {name: values[name] for name in kinds}, tree.body[-1])
     step, shared = compile_function(tree, template, {}), SharedScope(extended, sources)
@@ -112,7 +112,9 @@ def compile_mapping(
 
 def mapping_errors(model: Model, prop: Refinement) -> tuple[Diagnostic, ...]:
     try:
-        compile_mapping(model, prop.mapping, prop.abstract_model(model).variables, declaration_span(model, prop.name))
+        compile_mapping(
+            model, prop.mapping, prop.abstract_model(model)._meta.variables, declaration_span(model, prop.name)
+        )
     except LoadError as error:
         return error.diagnostics
     return ()

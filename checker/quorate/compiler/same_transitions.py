@@ -33,9 +33,9 @@ def transition_difference(extension: Model, base: Model) -> str | None:
 
 def _parts(model: Model) -> Iterator[tuple[str, Any]]:
     """Yield a description and a comparable form of everything that defines a model's executions."""
-    for name, value in model.parameters_in_use.items():
+    for name, value in model._meta.parameters_in_use.items():
         yield f"the parameter {name}", value
-    for name, kind in model.variables.items():
+    for name, kind in model._meta.variables.items():
         # An inherited `init=` is the same object, whatever the parameters are.
         yield f"the variable {name}", (kind, id(model._declared[name].init))
     system, inits = compile_model(model, ()), compile_inits(model)

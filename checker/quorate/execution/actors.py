@@ -22,10 +22,12 @@ class Actors:
     """
 
     def __init__(self, model: Model, participants: Sequence[NodeType]) -> None:
-        self._actions = {action.name: action for action in model.actions}
+        self._actions = {action.name: action for action in model._meta.actions}
         # Types are identified by name, because two `Int` types with the same bounds are equal.
-        self._keys = {name: kind.key_type.name for name, kind in model.variables.items() if isinstance(kind, MapType)}
-        nodeless = [action for action in model.actions if not self._names_node(action, participants)]
+        self._keys = {
+            name: kind.key_type.name for name, kind in model._meta.variables.items() if isinstance(kind, MapType)
+        }
+        nodeless = [action for action in model._meta.actions if not self._names_node(action, participants)]
         leading = [kind for action in nodeless for kind in list(action.arguments.values())[:1]]
         leading += [kind for action in nodeless for name, kind in _message_fields(action) if name in RECIPIENT_FIELDS]
         uses = Counter(
@@ -33,7 +35,7 @@ class Actors:
             for action in nodeless
             for name in {kind.name for _, kind in (*action.arguments.items(), *_message_fields(action))}
         )
-        networks = [kind for kind in model.variables.values() if isinstance(kind, NetworkType)]
+        networks = [kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType)]
         fields = {kind.name for network in networks for message in network.messages for kind in message.fields.values()}
         named = [kind for kind in leading if kind.name and isinstance(kind, IntType | NodeType | EnumType)]
         stateful = [kind.name for kind in named if kind.name in self._keys.values()]

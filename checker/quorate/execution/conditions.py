@@ -72,8 +72,8 @@ def find_condition_fault(condition: Condition, *views: Any) -> Fault | None:
 
 def violated_constraint(model: Model, state: State) -> str | None:
     """Return the name of the first constraint that prunes a state, or None. Raises ConditionError."""
-    for constraint in model.constraints():
-        if not condition_holds(constraint, model.at(state)):
+    for constraint in model._meta.constraints():
+        if not condition_holds(constraint, model._interpreter.at(state)):
             return constraint.name
     return None
 

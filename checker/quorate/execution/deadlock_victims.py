@@ -51,7 +51,7 @@ def _replay(model: Model, state: State | None, steps: Sequence[Transition]) -> l
     """Take the same steps from another state. Return [] if one is disabled or has a different result."""
     replayed = []
     for step in steps:
-        choices = () if state is None else model.transitions(state, only=step.action)
+        choices = () if state is None else model._interpreter.transitions(state, only=step.action)
         same = next((new for new in choices if (new.arguments, new.title) == (step.arguments, step.title)), None)
         if same is None:
             return []

@@ -50,17 +50,17 @@ class Attempt:
 def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> Attempt:
     """Execute one step natively. `arguments` and `before` come from `Model.choices`."""
     shown = tuple((name, show_value(value)) for name, value in arguments.items())
-    working = model._begin_step(before, arguments)
+    working = model._interpreter.begin_step(before, arguments)
     try:
         action.body(working, **arguments)
     except (StepDisabled, StepPruned) as stop:
         reason = _explain_guard(stop)
         return Attempt(action.name, shown, blocked=reason, span=exception_span(stop), cut=isinstance(stop, StepPruned))
     except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
-        fault = explain_error(error, action.name, model.arguments_data(action, arguments))
+        fault = explain_error(error, action.name, model._interpreter.arguments_data(action, arguments))
         fault = with_hint(dataclasses.replace(fault, title=recorded_step_title(working)), model)
         return Attempt(action.name, shown, fault=fault)
-    return Attempt(action.name, shown, state=model._make_state(working._working))
+    return Attempt(action.name, shown, state=model._interpreter.make_state(working._working))
 
 
 def explain_error(error: Exception, name: str, arguments: Mapping[str, Any]) -> Fault:
@@ -110,7 +110,7 @@ def _attempt_transaction(model: Model, state: State, call: ParsedCall, names: li
 def _attempt_matching(model: Model, state: State, step: ParsedCall) -> list[Attempt]:
     action, pattern = resolve_step(model, step)
     attempts, seen = [], []
-    for arguments, before in model.choices(action, state):
+    for arguments, before in model._interpreter.choices(action, state):
         seen.append(f"{action.name}({', '.join(f'{key}={show_value(value)}' for key, value in arguments.items())})")
         if not any(mismatched_names({key: value_to_data(value) for key, value in arguments.items()}, pattern)):
             attempts.append(attempt_step(model, action, arguments, before))
@@ -125,9 +125,11 @@ def explain_initially_blocked(model: Model) -> tuple[tuple[str, str], ...]:
     """Return (action, reason) for each action with a step that a guard blocks in the first initial state."""
     reasons = {}
     for start in itertools.islice(iter_initial_states(model), 1):
-        for action in model.actions:
+        for action in model._meta.actions:
             if action.kind != "init":
-                attempts = (attempt_step(model, action, *choice) for choice in model.choices(action, start))
+                attempts = (
+                    attempt_step(model, action, *choice) for choice in model._interpreter.choices(action, start)
+                )
                 reasons[action.name] = next((step.blocked.line() for step in attempts if step.blocked is not None), "")
     return tuple((name, reason) for name, reason in reasons.items() if reason)
 

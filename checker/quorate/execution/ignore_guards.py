@@ -23,9 +23,9 @@ def replace_require(body: Callable[..., None], replacement: Callable[..., None])
 def force_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> State | None:
     """Return the successor that a step would have without its guards, or None if it still fails. `arguments` and
     `before` come from `Model.choices`."""
-    working = model._begin_step(before, arguments)
+    working = model._interpreter.begin_step(before, arguments)
     try:
         replace_require(action.body, lambda *_: None)(working, **arguments)
-        return model._make_state(working._working)
+        return model._interpreter.make_state(working._working)
     except (StepDisabled, Exception):  # noqa: BLE001 - something other than a guard prevents the step
         return None

@@ -32,7 +32,7 @@ class LassoVerdict:
     def __init__(self, prop: Property, model: Model, states: Sequence[State], loop: int | None = None) -> None:
         loop = len(states) - 1 if loop is None else loop
         self.formula, self.loop = prop.of_runs, loop
-        self.views = [model.at(state) for state in (*states[:loop], *loop_states(states, loop))]
+        self.views = [model._interpreter.at(state) for state in (*states[:loop], *loop_states(states, loop))]
         values = {atom: [condition_holds(atom, view) for view in self.views] for atom in prop.conditions}
         self.valuation = LassoEvaluator(values, len(self.views), loop)
 
@@ -67,7 +67,7 @@ def _may_change_state(step: Transition, state: State) -> bool:
 
 def non_stuttering_steps(model: Model, state: State) -> Iterator[Transition]:
     """Yield the transitions that may change a state. Only these count as enabled for fairness."""
-    return (step for step in model.transitions(state) if _may_change_state(step, state))
+    return (step for step in model._interpreter.transitions(state) if _may_change_state(step, state))
 
 
 def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:
@@ -80,7 +80,7 @@ def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[Step
 def find_starved_action(model: Model, states: Sequence[State], loop: int, taken: Iterable[Transition]) -> str | None:
     """Return the first action whose declared fairness a lasso violates, or None if the lasso is fair. `taken` holds
     every transition that the loop may have taken."""
-    actions = {action.name: action for action in model.actions if action.kind != "init"}
+    actions = {action.name: action for action in model._meta.actions if action.kind != "init"}
 
     def fairness_keys(steps: Iterable[Transition]) -> set[_FairnessKey]:
         return {

@@ -18,21 +18,21 @@ WAIT_TITLE = re.compile(r"waits for \S+(?: on (?P<lock>(?P<table>\S+) id=(?P<row
 
 def with_lock_cycle(trace: Trace, model: Model) -> Trace:
     """Return a trace that ends in a database deadlock, with its waits as reasons and the contested rows marked."""
-    views: list[Any] = [model.at(model.state_from_data(step.state)) for step in trace.steps]
+    views: list[Any] = [model._interpreter.at(model._interpreter.state_from_data(step.state)) for step in trace.steps]
     last, steps = views[-1], list(trace.steps)
     deadlocked = [client for client in last._Client if last._is_deadlocked(client)]
     waits: list[tuple[int, str]] = []
     rows: list[StatePath] = []
     for client in deadlocked:
         start = _lasting_since([view._waits[client] is not None for view in views])
-        blockers = {last._waits[client], *(last._also_waits[client] if "_also_waits" in model.variables else ())}
+        blockers = {last._waits[client], *(last._also_waits[client] if "_also_waits" in model._meta.variables else ())}
         holders = [other for other in deadlocked if other in blockers]
         names = " and ".join(_client_name(last, holder) for holder in holders)
         wait = WAIT_TITLE.search(steps[start].title)
         lock = f"the lock on {wait['lock']}" if wait and wait["lock"] else "a lock"
         detail = f" {wait['detail']}" if wait and wait["detail"] else ""
         text = f"{_client_name(last, client)} waits for {lock}{detail} (step {start}), held by {names}"
-        if wait and wait["table"] in model.variables:
+        if wait and wait["table"] in model._meta.variables:
             rows.append((wait["table"], wait["row"]))
             if locked := _locked_since(views, wait["table"], wait["row"], holders):
                 text += f" since step {locked}"

@@ -24,7 +24,7 @@ def messages_read(model: Model, before: State, step: Transition) -> list[RecordV
     These are a minimal set of messages with which the step has the same result, and every message that can replace one
     of them, such as the spare member of a quorum. A step that reads no message costs one more run of its action.
     """
-    action = next((action for action in model.actions if action.name == step.action), None)
+    action = next((action for action in model._meta.actions if action.name == step.action), None)
     if action is None or not _networks(model):
         return []
     probe = _StepProbe(model, action, step, before)
@@ -51,7 +51,7 @@ def ignored_deliveries(model: Model, states: Sequence[State]) -> list[Transition
     ignored = dict[RecordValue, Transition]()
     for state in states:
         for action in _handlers(model):
-            for step in model.transitions(state, only=action.name) if action.fair else ():
+            for step in model._interpreter.transitions(state, only=action.name) if action.fair else ():
                 if step.state == state and is_step_fair(model, action, step.arguments):
                     ignored.setdefault(step.arguments[action.arg_names[0]], step)
     return list(ignored.values())
@@ -69,10 +69,10 @@ def rejected_messages(model: Model, states: Sequence[State]) -> dict[RecordValue
 def _rejected_in(model: Model, state: State) -> dict[RecordValue, list[str]]:
     handlers, accepted = dict[RecordValue, dict[str, None]](), set[RecordValue]()
     for action in _handlers(model):
-        for arguments, before in model.choices(action, state):
+        for arguments, before in model._interpreter.choices(action, state):
             message = arguments[action.arg_names[0]]
             handlers.setdefault(message, {})[action.name] = None
-            if message not in accepted and model._run_action(action, arguments, before) is not None:
+            if message not in accepted and model._interpreter.run_action(action, arguments, before) is not None:
                 accepted.add(message)
     return {message: list(names) for message, names in handlers.items() if message not in accepted}
 
@@ -97,7 +97,9 @@ class _StepProbe:
         for name, kind in self._networks.items():
             removed = [item[2] for item in self.messages if item[0] == name and item[:2] not in positions]
             values[name] = _without(kind, values[name], removed)
-        result = self._model._run_action(self._action, self._step.arguments, self._model._make_state(values))
+        result = self._model._interpreter.run_action(
+            self._action, self._step.arguments, self._model._interpreter.make_state(values)
+        )
         expected = self._step.state
         if result is None or result.state is None or expected is None or result.sent != self._step.sent:
             return False
@@ -111,11 +113,15 @@ class _StepProbe:
 
 def _handlers(model: Model) -> list[Action]:
     """Return the actions that receive a message, except injected faults."""
-    return [action for action in model.actions if action.message is not None and action.name not in model.fault_actions]
+    return [
+        action
+        for action in model._meta.actions
+        if action.message is not None and action.name not in model.fault_actions
+    ]
 
 
 def _networks(model: Model) -> dict[str, NetworkType]:
-    return {name: kind for name, kind in model.variables.items() if isinstance(kind, NetworkType)}
+    return {name: kind for name, kind in model._meta.variables.items() if isinstance(kind, NetworkType)}
 
 
 def _tag(item: _InTransit) -> str:

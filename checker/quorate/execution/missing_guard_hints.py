@@ -70,7 +70,7 @@ def _location_type(node: ast.expr, model: Model) -> Type | None:
     """Return the type of the state location that an expression denotes, if its syntax determines it."""
     match node:
         case ast.Attribute(ast.Name(), name):
-            return model.variables.get(name)
+            return model._meta.variables.get(name)
         case ast.Attribute(record, name):
             owner = _location_type(record, model)
             return owner.fields.get(name) if isinstance(owner, RecordType) else None

@@ -39,7 +39,7 @@ class Participants:
         self._model = model
         self._types = _participant_types(model)
         self._actors = Actors(model, self._types)
-        self._ticks = [action.name for action in model.actions if is_generated_tick(action)]
+        self._ticks = [action.name for action in model._meta.actions if is_generated_tick(action)]
         # These steps belong to the node that runs the process.
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
         self._process_steps = {step for process in processes if process.arguments for step in process.steps}
@@ -85,7 +85,7 @@ class Participants:
             for number, (before, step) in enumerate(zip(run.states, run.steps, strict=False), 1)
         )
         steps = StepData(None, {}, run.start.to_data()), *converted
-        model, parameters = type(self._model).__name__, self._model.parameter_values
+        model, parameters = type(self._model).__name__, self._model._meta.parameter_values
         hidden = hidden_variables(self._model)
         if fault is not None and (method := transaction_of(self._model, fault.action)):
             fault = replace(fault, transaction=method)
@@ -93,7 +93,7 @@ class Participants:
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_milestones(
-            with_explanation(trace, reason), reason, lambda number: self._model.at(run.states[number])
+            with_explanation(trace, reason), reason, lambda number: self._model._interpreter.at(run.states[number])
         )
         return with_property_info(trace, self._model)
 
@@ -137,18 +137,20 @@ class Participants:
 
     def _consumes_message(self, name: str) -> bool:
         """Return True if the named action consumes a message: a `@receive` handler, or a message loss."""
-        action = next((action for action in self._model.actions if action.name == name), None)
+        action = next((action for action in self._model._meta.actions if action.name == name), None)
         return action is None or action.message is not None
 
     def _fault_kind(self, name: str) -> str | None:
         """Return the kind of environment fault that the named action injects, or None for an ordinary action."""
-        return "loss" if name in loss_actions(self._model.variables) else type(self._model).fault_actions.get(name)
+        return (
+            "loss" if name in loss_actions(self._model._meta.variables) else type(self._model).fault_actions.get(name)
+        )
 
 
 def _participant_types(model: Model) -> list[NodeType]:
     """Return the node types that take part in executions, in declaration order."""
-    declared = node_types(model.types.values())
-    stateful = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
+    declared = node_types(model._meta.types.values())
+    stateful = [kind.key_type for kind in model._meta.variables.values() if isinstance(kind, MapType)]
     stateful += [model._resolver.type(kind) for kind in getattr(type(model), "_client_types", ())]
     endpoints, acting = list(_endpoint_types(model)), list(_argument_types(model))
     selected = [kind for kind in declared if kind in endpoints or (kind in stateful and kind in acting)]
@@ -159,7 +161,7 @@ def _participant_types(model: Model) -> list[NodeType]:
 
 def _endpoint_types(model: Model) -> Iterator[Type]:
     """Yield the types of the `src` and `dst` fields of all messages."""
-    for network in model.variables.values():
+    for network in model._meta.variables.values():
         if isinstance(network, NetworkType):
             for message in network.messages:
                 for end in ("src", "dst"):
@@ -169,5 +171,5 @@ def _endpoint_types(model: Model) -> Iterator[Type]:
 
 
 def _argument_types(model: Model) -> Iterator[Type]:
-    for action in model.actions:
+    for action in model._meta.actions:
         yield from action.arguments.values()

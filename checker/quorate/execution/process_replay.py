@@ -70,10 +70,12 @@ class GeneratorReplay:
 
     def _state_after_receive(self, step: Transition, before: State) -> State:
         """Return the state in which a step's body starts, after the received message has been removed."""
-        action = next(other for other in self.model.actions if other.name == step.action)
+        action = next(other for other in self.model._meta.actions if other.name == step.action)
         if action.message is None:
             return before
-        return next(state for arguments, state in self.model.choices(action, before) if arguments == step.arguments)
+        return next(
+            state for arguments, state in self.model._interpreter.choices(action, before) if arguments == step.arguments
+        )
 
     def _pc(self, name: str, node: Any, state: State) -> Any:
         """Return a process's program counter in a state."""
@@ -101,19 +103,19 @@ class GeneratorReplay:
         """Load a state into the view that the generators read and modify."""
         arguments = {} if step is None else dict(step.arguments)
         if self.view is None:
-            self.view = self.model.at(state, frozen=False)
+            self.view = self.model._interpreter.at(state, frozen=False)
         vars(self.view).update(_working=dict(state), _before=state, _arguments=arguments, _sent=[])
 
     def _check_agreement(self, name: str, node: Any, label: str, step: Transition, before: State) -> None:
         """Raise InternalError if a generator's effect differs from its derived step's. The derived step is executed
         again in isolation, because a subclass may override it to do more."""
-        working = self.model._begin_step(before, step.arguments)
+        working = self.model._interpreter.begin_step(before, step.arguments)
         self.processes[name].steps[step.action](working, **step.arguments)
-        state = self.model._make_state(working._working)
+        state = self.model._interpreter.make_state(working._working)
         if self._pc(name, node, state) != label:
             raise self._mismatch_error(name, f"yields at {label} after {step.action}")
         # Only the derived step updates the program counter.
-        if self.model._make_state(self.view._working | {name: state[name]}) != state:
+        if self.model._interpreter.make_state(self.view._working | {name: state[name]}) != state:
             raise self._mismatch_error(name, f"has a different effect in {step.action}")
 
     @staticmethod

@@ -18,7 +18,12 @@ from quorate.language.properties.base import Property
 
 def with_property_info(trace: Trace, model: Model) -> Trace:
     """Return the trace annotated with the docstring, the read set and the diagram variables of its property."""
-    declared = (*model.model_properties(), *model.model_lemmas(), *model.constraints(), *model._probabilistic_queries())
+    declared = (
+        *model._meta.model_properties(),
+        *model._meta.model_lemmas(),
+        *model._meta.constraints(),
+        *model._meta.probabilistic_queries(),
+    )
     # If evaluating a property failed, the fault names that property.
     name = trace.property if trace.fault is None else trace.fault.action
     prop = next((candidate for candidate in declared if candidate.name == name), None)
@@ -36,7 +41,7 @@ def variables_read(prop: Property, model: Model) -> tuple[str, ...]:
         for condition in prop.conditions or (prop.predicate,):
             function = sources.function(condition)
             names.update(_attributes_read(function, set(function.parameters), model, sources, set()))
-    return tuple(name for name in model.variables if name in names)
+    return tuple(name for name in model._meta.variables if name in names)
 
 
 def _attributes_read(

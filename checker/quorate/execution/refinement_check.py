@@ -26,11 +26,11 @@ def find_refinement_violation(
     """
     abstract = prop.abstract_model(model)
     name = type(abstract).__name__
-    mapped = [prop.abstract_state(model.at(state), abstract) for state in states]
-    if mapped[0] not in abstract.initial_states():
+    mapped = [prop.abstract_state(model._interpreter.at(state), abstract) for state in states]
+    if mapped[0] not in abstract._interpreter.initial_states():
         return InitialStateMismatch(name, tuple((key, show_value(value)) for key, value in mapped[0].items()))
     for old, new in itertools.pairwise(mapped):
-        if old != new and all(step.state != new and not step.cut for step in abstract.transitions(old)):
+        if old != new and all(step.state != new and not step.cut for step in abstract._interpreter.transitions(old)):
             changes = (change for key in old for change in _changes(key, old[key], new[key]))
             return TransitionMismatch(name, tuple(changes))
     if loop is None:

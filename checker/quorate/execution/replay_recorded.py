@@ -57,11 +57,11 @@ def _canonical(value: Data) -> Hashable:
 def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
     """Convert the values in another tool's trace to the model's, such as `s1_OF_SERVER` to a node. Action names that
     the model lacks become None, so that replay accepts any step that reaches the recorded state."""
-    names = {action.name for action in model.actions} | loss_actions(model.variables).keys()
+    names = {action.name for action in model._meta.actions} | loss_actions(model._meta.variables).keys()
     steps = []
     for step in recorded.steps:
         state = {
-            name: coerce_or_keep(model.variables[name], value) if name in model.variables else value
+            name: coerce_or_keep(model._meta.variables[name], value) if name in model._meta.variables else value
             for name, value in step.state.items()
         }
         steps.append(replace(step, state=state, action=step.action if step.action in names else None))
@@ -71,12 +71,12 @@ def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
 def initial_executions(model: Model, first: StepData) -> list[Execution]:
     """Start an execution at each initial state that matches the recorded one. If none matches, use them all."""
     try:
-        recorded = model.state_from_data(first.state)
+        recorded = model._interpreter.state_from_data(first.state)
     except UsageError:
         # The recorded state has different variables.
         recorded = None
     initial = []
-    for step in model.initial_transitions():
+    for step in model._interpreter.initial_transitions():
         if step.state is not None and violated_constraint(model, step.state) is None:
             if step.state == recorded:
                 return [Execution(recorded)]
@@ -116,9 +116,9 @@ def attempt_recorded_step(
 ) -> Iterator[tuple[Execution, Attempt]]:
     """Attempt the named action with these arguments at the end of each execution, and yield the results."""
     for run in runs:
-        for action in model.actions:
+        for action in model._meta.actions:
             if action.name == name and action.kind != "init":
-                for chosen, before in model.choices(action, run.last_state):
+                for chosen, before in model._interpreter.choices(action, run.last_state):
                     if arguments_agree(arguments, chosen):
                         yield run, attempt_step(model, action, chosen, before)
 
@@ -129,7 +129,7 @@ def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_sta
     for state in queue:
         if goal(state):
             return True
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             if step.cut or (step.state is not None and violated_constraint(model, step.state)):
                 return None
             if step.state is not None and step.state not in seen:

@@ -53,8 +53,8 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
         recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state
     hidden = hidden_variables(model)
-    gained = tuple(name for name in model.variables if name not in first and name not in hidden)
-    lost = tuple(name for name in first if name not in model.variables)
+    gained = tuple(name for name in model._meta.variables if name not in first and name not in hidden)
+    lost = tuple(name for name in first if name not in model._meta.variables)
     rerunner = _Rerunner(model, recorded)
     if len(lost) == len(first):
         outcome: RerunOutcome = Undecided(reasons.UnrelatedModel())
@@ -71,7 +71,7 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
 
 def model_for_trace(model: Model, trace: Trace) -> Model:
     """Return the model with its history variables if the states of `trace` include any, and otherwise `model`."""
-    declared = map(type(model).lookup, trace.steps[0].state)
+    declared = map(type(model)._meta.lookup, trace.steps[0].state)
     return with_history(model) if any(getattr(entry, "_is_history", False) for entry in declared) else model
 
 
@@ -105,7 +105,7 @@ class _Rerunner:
 
     def __init__(self, model: Model, recorded: Trace) -> None:
         self.model, self.recorded, self.model_name = model, recorded, type(model).__name__
-        declared = (*model.model_properties(), *usable_lemmas(model))
+        declared = (*model._meta.model_properties(), *usable_lemmas(model))
         self.properties = {prop.name: prop for prop in declared}
 
     def replay(self) -> RerunOutcome:
@@ -151,13 +151,13 @@ class _Rerunner:
             return runs
         # A counterexample to induction may start in any state.
         try:
-            return [Execution(self.model.state_from_data(first.state))]
+            return [Execution(self.model._interpreter.state_from_data(first.state))]
         except UsageError as error:
             raise _UndecidedError(reasons.InvalidStartState(error.message)) from None
 
     def _require_action(self, action: str | None) -> None:
-        names = [step.name for step in self.model.actions if step.kind != "init"]
-        names += loss_actions(self.model.variables)
+        names = [step.name for step in self.model._meta.actions if step.kind != "init"]
+        names += loss_actions(self.model._meta.variables)
         if action is not None and action not in names:
             methods = {method for name in names if (method := transaction_of(self.model, name))}
             if method := max((name for name in methods if action.startswith(f"{name}_")), key=len, default=None):
@@ -191,8 +191,8 @@ class _Rerunner:
                 reason, cut = reasons.DroppedByConstraint(constraint), True
             label = step_label(self.model, step.action)
             return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut, label)
-        receives = any(decl.name == step.action and decl.message is not None for decl in self.model.actions)
-        is_loss = step.action in loss_actions(self.model.variables)
+        receives = any(decl.name == step.action and decl.message is not None for decl in self.model._meta.actions)
+        is_loss = step.action in loss_actions(self.model._meta.variables)
         reason = NoSuchMessage() if receives or is_loss else ArgumentsUnavailable()
         return Blocked(self.trace(runs[0], "run", None), number, step.action, step.arguments, reason)
 
@@ -201,7 +201,7 @@ class _Rerunner:
         for run in runs:
             for prop in watched:
                 count = 2 if prop.kind == "step_invariant" else 1
-                views = [self.model.at(state) for state in run.last_states(count)]
+                views = [self.model._interpreter.at(state) for state in run.last_states(count)]
                 if len(views) == count and not self._holds(run, prop, *views):
                     return Still(self.trace(run, prop.kind, prop.name, reason=explain_property(prop, *views)))
         return None
@@ -234,7 +234,7 @@ class _Rerunner:
                 return self._check_fault(run)
             case "reachable":
                 prop = self._recorded_property()
-                if self._holds(run, prop, self.model.at(run.last_state)):
+                if self._holds(run, prop, self.model._interpreter.at(run.last_state)):
                     return Still(self.trace(run, kind, prop.name))
                 return self._not_reproduced(run, reasons.NoLongerWitness(prop.name))
             case "induction":
@@ -252,9 +252,9 @@ class _Rerunner:
         return Gone(self.trace(run, "run", None), reason)
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
-        if explain_lock_cycle(self.model.at(run.last_state)):
+        if explain_lock_cycle(self.model._interpreter.at(run.last_state)):
             return Still(with_lock_cycle(self.trace(run, "deadlock", None), self.model))
-        steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
+        steps = sorted(self.model._interpreter.transitions(run.last_state), key=lambda step: step.cut)
         if not steps:
             return Still(self.trace(run, "deadlock", None))
         if steps[0].cut:
@@ -267,7 +267,7 @@ class _Rerunner:
             raise _UndecidedError(reasons.NoFaultRecorded())
         if fault.kind == "overflow":
             raise _UndecidedError(reasons.OverflowNotReplayable())
-        if any(action.name == fault.action for action in self.model.actions):
+        if any(action.name == fault.action for action in self.model._meta.actions):
             results = list(attempt_recorded_step(self.model, [run], fault.action, fault.arguments))
             if not results or any(step.fault for _, step in results) or all(step.state is None for _, step in results):
                 step = StepData(fault.action, fault.arguments, {})
@@ -282,9 +282,13 @@ class _Rerunner:
 
     def _named_conditions(self, name: str, run: Execution) -> Iterator[tuple[Callable[..., bool], tuple[Any, ...]]]:
         """Yield each condition with this name and its arguments: views of the last state, a successor, or both."""
-        old = self.model.at(run.last_state)
-        steps = [self.model.at(step.state) for step in self.model.successors(run.last_state) if step.state is not None]
-        for prop in (*self.properties.values(), *self.model.constraints()):
+        old = self.model._interpreter.at(run.last_state)
+        steps = [
+            self.model._interpreter.at(step.state)
+            for step in self.model._interpreter.successors(run.last_state)
+            if step.state is not None
+        ]
+        for prop in (*self.properties.values(), *self.model._meta.constraints()):
             for condition in prop.conditions:
                 if name not in (prop.name, condition.__name__):
                     continue
@@ -297,7 +301,7 @@ class _Rerunner:
                         yield condition, (old,)
 
     def _check_induction(self, prop: Property, run: Execution) -> RerunOutcome:
-        *before, last = (self.model.at(state) for state in run.states)
+        *before, last = (self.model._interpreter.at(state) for state in run.states)
         if prop.kind == "invariant" and not all(self._holds(run, prop, view) for view in before):
             return self._not_reproduced(run, reasons.PropertyFalseBeforeStep(prop.name))
         views = (before[-1], last) if prop.kind == "step_invariant" else (last,)
@@ -315,13 +319,16 @@ class _Rerunner:
 
     def _check_recoverable(self, prop: Property, run: Execution) -> RerunOutcome:
         hit = can_reach(
-            self.model, run.last_state, lambda state: self._holds(run, prop, self.model.at(state)), MAX_STATES
+            self.model,
+            run.last_state,
+            lambda state: self._holds(run, prop, self.model._interpreter.at(state)),
+            MAX_STATES,
         )
         if hit is None:
             raise _UndecidedError(reasons.ReachabilityUndecided(prop.name, MAX_STATES))
         if hit:
             return self._not_reproduced(run, reasons.ConditionNowReachable(prop.name))
-        reason = explain_property(prop, self.model.at(run.last_state))
+        reason = explain_property(prop, self.model._interpreter.at(run.last_state))
         return Still(self.trace(run, prop.kind, prop.name, reason=reason))
 
     def _check_all_temporal(self, run: Execution) -> RerunOutcome:
@@ -355,7 +362,7 @@ class _Rerunner:
             return self._not_reproduced(run, reasons.LassoNotClosed(loop + 1, tuple(names)))
         for condition in prop.conditions:
             for state in run.states:
-                self._holds(run, condition, self.model.at(state))
+                self._holds(run, condition, self.model._interpreter.at(state))
         lasso = LassoVerdict(prop, self.model, run.states, loop)
         if not lasso.is_violated:
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "for this execution"))

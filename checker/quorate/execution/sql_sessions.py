@@ -104,7 +104,9 @@ def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterato
             "a time, so it may detect the deadlock only after another holder ends."
         )
     victims = [index for index, step in enumerate(steps) if is_deadlock_victim(step)]
-    ends_in_deadlock = bool(steps) and steps[-1].state is not None and explain_lock_cycle(model.at(steps[-1].state))
+    ends_in_deadlock = (
+        bool(steps) and steps[-1].state is not None and explain_lock_cycle(model._interpreter.at(steps[-1].state))
+    )
     if not victims and not ends_in_deadlock:
         return
     if not isinstance(db, Postgres):
@@ -140,7 +142,7 @@ def _setup_statements(
     model: Model, db: Database, table: DatabaseTable, references: ForeignKeys, initial: State
 ) -> Iterator[str]:
     quote = partial(quote_identifier, is_mysql=isinstance(db, MySQL))
-    rows: Any = model.variables[table.name]
+    rows: Any = model._meta.variables[table.name]
     columns = [f"id {_column_type(rows.key_type)} PRIMARY KEY"]
     for name, kind in rows.value_type.of.fields.items():
         inner = kind.of if isinstance(kind, OptionType) else kind

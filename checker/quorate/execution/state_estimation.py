@@ -36,13 +36,19 @@ def find_step_between(model: Model, old: State, new: State, action: str | None =
 
 
 def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
-    actions = [action for action in model.actions if action.name == pattern.action and action.kind != "init"]
+    actions = [action for action in model._meta.actions if action.name == pattern.action and action.kind != "init"]
     if not actions:
         # The pattern allows any action, or it names a message loss.
-        yield from (step for step in model.transitions(state, only=pattern.action) if pattern.arguments(step.arguments))
+        yield from (
+            step
+            for step in model._interpreter.transitions(state, only=pattern.action)
+            if pattern.arguments(step.arguments)
+        )
     for action in actions:
-        for arguments, before in model.choices(action, state):
+        for arguments, before in model._interpreter.choices(action, state):
             # Filter before executing, because an action may have thousands of argument choices.
-            transition = model._run_action(action, arguments, before) if pattern.arguments(arguments) else None
+            transition = (
+                model._interpreter.run_action(action, arguments, before) if pattern.arguments(arguments) else None
+            )
             if transition is not None:
                 yield transition

@@ -75,7 +75,7 @@ class StateExpression:
 
     def evaluation_scope(self, state: State) -> dict[str, Any]:
         """Return the names that the expression sees in a state, in addition to the globals of the model's module."""
-        return dict.fromkeys(MODEL_NAMES, self.model.at(state)) | self._constants
+        return dict.fromkeys(MODEL_NAMES, self.model._interpreter.at(state)) | self._constants
 
     def _compile(self, source: str, filename: str) -> types.FunctionType:
         """Build the function that `source` defines, without executing any code."""
@@ -160,7 +160,7 @@ def _named_constants(model: Model) -> dict[str, Any]:
     """Map the printed names of a model's nodes and enum members to their values. The first of two values with the same
     name wins, and a global of the model's module hides an enum member."""
     scope = vars(sys.modules.get(type(model).__module__, types.ModuleType("")))
-    nodes = [value for kind in model.types.values() if isinstance(kind, NodeType) for value in kind.values()]
+    nodes = [value for kind in model._meta.types.values() if isinstance(kind, NodeType) for value in kind.values()]
     declared = [*scope.values(), *(value for owner in type(model).__mro__ for value in vars(owner).values())]
     members = [member for cls in declared if isinstance(cls, type) and issubclass(cls, enum.Enum) for member in cls]
     names = [*((repr(node), node) for node in nodes), *((m.name, m) for m in members if m.name not in scope)]

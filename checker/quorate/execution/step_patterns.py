@@ -34,7 +34,7 @@ def resolve_step(model: Model, step: ParsedCall) -> tuple[Action, dict[str, Data
 
     Message fields may be written as arguments. Raises ParameterError for an unknown action, argument or value.
     """
-    actions = {action.name: action for action in model.actions if action.kind != "init"}
+    actions = {action.name: action for action in model._meta.actions if action.kind != "init"}
     if step.name not in actions:
         labels = step_labels(model)
         names = [f"{name} ({labels[name]})" for name in labels if transaction_of(model, name) == step.name]

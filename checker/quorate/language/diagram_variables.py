@@ -49,8 +49,11 @@ def _variable_names(model: Any, names: Any) -> tuple[str, ...]:
         if isinstance(value, Declaration) and value.is_variable
     }
     for name in names:
-        if name not in model.variables and name not in removed:
-            hint = did_you_mean(name, list(model.variables)) or f"the variables are {', '.join(model.variables)}"
+        if name not in model._meta.variables and name not in removed:
+            hint = (
+                did_you_mean(name, list(model._meta.variables))
+                or f"the variables are {', '.join(model._meta.variables)}"
+            )
             message = f"{ATTRIBUTE} lists {name}, which is not a state variable"
             raise error_at(type(model), "Q024", message, ATTRIBUTE, hint)
-    return tuple(name for name in dict.fromkeys(names) if name in model.variables)
+    return tuple(name for name in dict.fromkeys(names) if name in model._meta.variables)

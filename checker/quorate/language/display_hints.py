@@ -59,7 +59,7 @@ def title_in_trace(label: str, node: str | None, action: str, arguments: Mapping
 
 def hidden_variables(model: Any) -> tuple[str, ...]:
     """Return the names of the variables that are displayed only on request."""
-    return tuple(name for name in model.variables if model._declared[name].hidden)
+    return tuple(name for name in model._meta.variables if model._declared[name].hidden)
 
 
 def _format_value(value: Any) -> str:

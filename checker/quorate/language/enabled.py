@@ -47,7 +47,7 @@ def derive_guard(model: Any, body: object) -> FunctionType:
         # A transformation may have replaced the action's body, and the action's name may differ from its attribute's.
         declared = model._declarations(ActionDeclaration).values()
         names = {candidate.name for candidate in declared if candidate.body is body}
-        action = next((candidate for candidate in model.actions if candidate.name in names), None)
+        action = next((candidate for candidate in model._meta.actions if candidate.name in names), None)
         guards[body] = _GuardBuilder(model, body, {body.__code__.co_varnames[0]}).build(action)
     return guards[body]
 
@@ -119,7 +119,7 @@ class _GuardBuilder:
     def source_networks(self, action: Action, conditions: Sequence[ast.stmt]) -> Iterator[str]:
         """Yield the names of the networks that an action receives from."""
         assert action.message is not None
-        for name, kind in self.model.variables.items():
+        for name, kind in self.model._meta.variables.items():
             if not isinstance(kind, NetworkType) or not kind.carried_types(action.message):
                 continue
             if kind.form == "fifo":
@@ -297,7 +297,7 @@ class _GuardBuilder:
         callee = call.func
         if isinstance(callee, ast.Attribute) and (self.is_model(callee.value) or _is_super(callee.value)):
             is_super = _is_super(callee.value)
-            value = self.super_attribute(callee.attr) if is_super else type(self.model).lookup(callee.attr)
+            value = self.super_attribute(callee.attr) if is_super else type(self.model)._meta.lookup(callee.attr)
             receiver = self.body.__code__.co_varnames[0] if is_super else ast.unparse(callee.value)
             function = _unwrap_function(value)
             return function and _HelperCallee(function, None if isinstance(value, staticmethod) else receiver)

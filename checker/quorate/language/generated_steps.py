@@ -51,7 +51,7 @@ def variable_label(model: Any, name: str) -> str:
 
 def declared_variables(model: Any) -> list[str]:
     """Return the names of a model's variables, without those that the database generated."""
-    return [name for name in model.variables if variable_label(model, name) == name]
+    return [name for name in model._meta.variables if variable_label(model, name) == name]
 
 
 def type_label(model: Any, text: str) -> str:
@@ -59,7 +59,7 @@ def type_label(model: Any, text: str) -> str:
     if not step_labels(model):
         return text
     words = {"seen_row": "row", "kept": "saved change", "asked": "lock request"}
-    tables = "|".join(name for name in model.variables if hasattr(type(model), f"_{name}_seen_row"))
+    tables = "|".join(name for name in model._meta.variables if hasattr(type(model), f"_{name}_seen_row"))
     generated = rf"\b_({tables})_(seen_row|row|change|version|kept|asked)\b"
     text = re.sub(generated, lambda name: f"{name[1]} {words.get(name[2], name[2])}", text)
     return re.sub(r"\b_(Place|Client)\b", lambda name: "position" if name[1] == "Place" else "client", text)

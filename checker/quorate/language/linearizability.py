@@ -135,7 +135,7 @@ class Linearizability(Property):
                 if isinstance(member, Declaration | Property):
                     member.__set_name__(model, name)
             model._linearizability_members = members
-        elif shadowed := [name for name, member in inherited.items() if model.lookup(name) is not member]:
+        elif shadowed := [name for name, member in inherited.items() if model._meta.lookup(name) is not member]:
             message = f"{model.__name__} overrides {shadowed[0]}, which linearizable generates"
             raise error_at(model, CODE, message, shadowed[0], "choose another name")
         if sequential.apply is not None:
@@ -180,7 +180,7 @@ def _generate_members(model: Any, prop: Linearizability) -> dict[str, Any]:
     else:
         members["_apply"] = None
         records, result = {str(record.name): record for record in sequential.operations}, sequential.result
-        if any(model.lookup(name) is None for name in records):
+        if any(model._meta.lookup(name) is None for name in records):
             message = "each operation of linearizable must be a named record of the model"
             raise error_at(model, CODE, message, prop.name, "write Push = Record(item=Item) in the class body")
         for name, record in records.items():
@@ -268,7 +268,7 @@ def _compile_apply(model: Any, declared: FunctionType) -> FunctionType:
     """Return the user's `apply`, or its override, with a record in place of each returned pair."""
     name = declared.__name__
     is_method = any(vars(base).get(name) is declared for base in model.__mro__)
-    function = model.lookup(name) if is_method else declared
+    function = model._meta.lookup(name) if is_method else declared
     tree = copy.deepcopy(find_function_def(function)) if isinstance(function, FunctionType) else None
     if tree is None or len(tree.args.args) != 3:
         hint = f"write def {name}(self, state, operation) in the model's file"
@@ -297,10 +297,13 @@ def _variables_read(model: Any, function: FunctionType) -> list[str]:
         parameters = set(current.__code__.co_varnames[:1])
         for node in ast.walk(tree) if tree else ():
             if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id in parameters:
-                member = model.lookup(node.attr)
+                member = model._meta.lookup(node.attr)
                 variables += [node.attr] if isinstance(member, Declaration) and member.is_variable else []
         for name in referenced_names(current.__code__):
-            for helper in (getattr(model.lookup(name), "fget", model.lookup(name)), current.__globals__.get(name)):
+            for helper in (
+                getattr(model._meta.lookup(name), "fget", model._meta.lookup(name)),
+                current.__globals__.get(name),
+            ):
                 if isinstance(helper, FunctionType) and helper not in functions:
                     functions.append(helper)
     return variables

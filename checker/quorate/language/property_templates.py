@@ -84,7 +84,7 @@ class TemplateProperty(Property):
 
     def span_in(self, model: Any) -> Span | None:
         """Return the source span where `model` declares or lists this property."""
-        list_name = "lemmas" if self in model.model_lemmas() else "properties"
+        list_name = "lemmas" if self in model._meta.model_lemmas() else "properties"
         assignment = find_declaration(model, self.name) or find_declaration(model, list_name)
         return None if assignment is None else assignment.span()
 
@@ -155,7 +155,7 @@ def check_template_variables(model: Any) -> None:
     listed = [value for value in (model.properties, model.lemmas) if isinstance(value, list | tuple)]
     for prop in [*model._declarations(TemplateProperty).values(), *(entry for entries in listed for entry in entries)]:
         for takes, original in prop.applied.values() if isinstance(prop, TemplateProperty) else ():
-            current = model.lookup(original.name) if isinstance(original, Declaration) and original.name else None
+            current = model._meta.lookup(original.name) if isinstance(original, Declaration) and original.name else None
             if isinstance(current, Declaration) and _assumed_shape(takes, current) != _assumed_shape(takes, original):
                 msg = f"{prop.name} was declared for another type of {original.name}"
                 hint = f"declare {prop.rule.__name__}(...) again in {model.__name__}"

@@ -16,7 +16,7 @@ def names_used_by_actions(model: type[Model]) -> set[str]:
         name
         for owner in model.__mro__
         for name in vars(owner)
-        if isinstance(model.lookup(name), ActionDeclaration) or isinstance(vars(owner)[name], Transaction)
+        if isinstance(model._meta.lookup(name), ActionDeclaration) or isinstance(vars(owner)[name], Transaction)
     ]
     used: set[str] = set()
     while pending:

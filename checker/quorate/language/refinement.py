@@ -45,8 +45,10 @@ class Refinement(Property):
         """Instantiate the abstract model, copying the values of same-named parameters from the concrete `model`."""
         if isinstance(self.abstract, Model):
             return self.abstract
-        names = {*self.abstract.parameters(), *self.abstract._node_counts()}
-        spec: Model = self.abstract(**{name: value for name, value in model.parameters_in_use.items() if name in names})
+        names = {*self.abstract.parameters(), *self.abstract._meta.node_counts()}
+        spec: Model = self.abstract(
+            **{name: value for name, value in model._meta.parameters_in_use.items() if name in names}
+        )
         return spec
 
     def abstract_state(self, view: Any, abstract: Model) -> State:
@@ -87,7 +89,7 @@ def refines(above: Any, mapping: Callable[..., Any] | None = None, *, name: str 
 
 
 def _identity_mapping(model: Any) -> Any:
-    return {name: getattr(model, name) for name in model.variables}
+    return {name: getattr(model, name) for name in model._meta.variables}
 
 
 def _model_class(model: Any) -> type:
@@ -97,12 +99,16 @@ def _model_class(model: Any) -> type:
 def apply_mapping(mapping: Callable[..., Any] | None, view: Any, abstract: Model) -> State:
     """Map `view` to a state of `abstract`. Raise UsageError for a bad result; the mapping's exceptions propagate."""
     result: Mapping[str, Any] = dict((mapping or _identity_mapping)(view))
-    values = {name: result[name] for name in abstract.variables if name in result} if mapping is None else result
-    mismatched = [name for name in (*abstract.variables, *values) if (name in abstract.variables) != (name in values)]
+    values = {name: result[name] for name in abstract._meta.variables if name in result} if mapping is None else result
+    mismatched = [
+        name for name in (*abstract._meta.variables, *values) if (name in abstract._meta.variables) != (name in values)
+    ]
     if mismatched:
-        names = ", ".join(abstract.variables)
+        names = ", ".join(abstract._meta.variables)
         raise UsageError(f"the mapping must return the variables {names}; missing or extra: {mismatched[0]}")
-    return abstract.state_from_data({name: _to_data(kind, values[name]) for name, kind in abstract.variables.items()})
+    return abstract._interpreter.state_from_data(
+        {name: _to_data(kind, values[name]) for name, kind in abstract._meta.variables.items()}
+    )
 
 
 def map_state(mapping: Callable[..., Any] | None, view: Any, abstract: Model) -> State:

@@ -13,7 +13,7 @@ def has_unbounded_int(kind: Type) -> bool:
 
 def reject_unbounded_ints(model: Model) -> None:
     """Raise LoadError if a variable contains an unbounded integer, since a search would not terminate."""
-    for name, kind in model.variables.items():
+    for name, kind in model._meta.variables.items():
         if has_unbounded_int(kind):
             msg = f"{name} has infinitely many values, so a search would never end"
             raise error_at(type(model), "Q004", msg, name, "write Int(lo, hi); only `quorate prove` supports Int()")

@@ -84,7 +84,7 @@ class SubclassBuilder:
         name, arguments, target = action.name, action_parameters(self.base, action), self._step_bodies
         if not is_helper:
             inner, target = call_inherited.statements(ACTION=name, ARGUMENTS=arguments), self.members
-        elif action.body is self.base.lookup(name).body:
+        elif action.body is self.base._meta.lookup(name).body:
             inner = _call_method.statements(ACTION=name, ARGUMENTS=arguments)
         else:
             # An earlier transformation has already replaced the step's body.

@@ -34,22 +34,22 @@ class CompiledInitialStates:
 def compile_initial_states(model: Model, kernel: Kernel) -> CompiledInitialStates | None:
     """Enumerate the initial states with compiled `@init` methods, ignoring constraints. Return None if CPython must do
     it instead, such as when a choice fails or a variable may be left unassigned."""
-    if has_versions(model.variables):
+    if has_versions(model._meta.variables):
         return None
     system = compile_inits(model)
-    names = list(model.variables)
+    names = list(model._meta.variables)
     unset = {names.index(name) for name in names if model._declared[name].init is ...}
-    kinds = list(model.variables.values())
+    kinds = list(model._meta.variables.values())
     if not all(
         _assigns_all_vars(action, unset, kinds) and max_fan_out(action) <= MAX_FAN_OUT for action in system.actions
     ):
         return None
     # Unset variables get a placeholder, which `@init` overwrites.
     values = [
-        decode(kind, 0) if index in unset else model._initial_value(name)
-        for index, (name, kind) in enumerate(model.variables.items())
+        decode(kind, 0) if index in unset else model._interpreter.initial_value(name)
+        for index, (name, kind) in enumerate(model._meta.variables.items())
     ]
-    seed = kernel.codec.encode(State(model.variables, tuple(values)))
+    seed = kernel.codec.encode(State(model._meta.variables, tuple(values)))
     source = _SingleStateSource(seed)
     worker = ExpanderThread(build_kernel(system, kernel.cache_dir), source, 1, None)
     chunks = []

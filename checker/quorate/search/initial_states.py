@@ -44,8 +44,11 @@ def enumerate_initial_states(
 ) -> InitialStates:
     """Return all initial states, or only those that `transitions` lead to. An interrupt or a limit yields a partial
     result. `on_progress` is called a few times a second. Raises LoadError if an `@init` or a constraint fails."""
-    result, meter = InitialStates([0] * len(model.constraints())), _InitProgress(model, kernel, limits, on_progress)
-    if transitions is None and meter.choices >= MIN_CHOICES_TO_COMPILE and not model.constraints():
+    result, meter = (
+        InitialStates([0] * len(model._meta.constraints())),
+        _InitProgress(model, kernel, limits, on_progress),
+    )
+    if transitions is None and meter.choices >= MIN_CHOICES_TO_COMPILE and not model._meta.constraints():
         from quorate.search.compiled_initial_states import compile_initial_states
 
         if (compiled := compile_initial_states(model, kernel)) is not None:
@@ -55,7 +58,9 @@ def enumerate_initial_states(
     seen: set[tuple[int, ...]] = set()
     limit = None
     try:
-        for tried, step in enumerate(model.initial_transitions() if transitions is None else transitions, 1):
+        for tried, step in enumerate(
+            model._interpreter.initial_transitions() if transitions is None else transitions, 1
+        ):
             if step.cut and step.span is not None:
                 result.cuts[step.span] = result.cuts.get(step.span, 0) + 1
             # A packed state takes a tenth of the memory of a `State`.
@@ -92,7 +97,7 @@ class _InitProgress:
         self.limits, self.on_progress = limits, on_progress
         self.start_time = self.last_report = time.perf_counter()
         self.bytes_per_state = 200 + 40 * kernel.layout.words
-        inits = [action for action in model.actions if action.kind == "init"]
+        inits = [action for action in model._meta.actions if action.kind == "init"]
         self.choices = sum(math.prod(kind.cardinality for kind in init.arguments.values()) for init in inits)
 
     def poll(self, tried: int, distinct: int, count: int) -> LimitReached | None:
@@ -113,14 +118,14 @@ class _InitProgress:
 def holds_in_initial_state(model: Model, constraint: Property, state: State) -> bool:
     """Evaluate a constraint in an initial state. Raises LoadError if the evaluation fails."""
     try:
-        return condition_holds(constraint, model.at(state))
+        return condition_holds(constraint, model._interpreter.at(state))
     except ConditionError as error:
         raise LoadError(f"{constraint.name} fails in an initial state{error.detail}") from None
 
 
 def _passes_constraints(model: Model, result: InitialStates, state: State) -> bool:
     """Return True if a state satisfies every constraint. Otherwise increment the count of the first that fails."""
-    for index, constraint in enumerate(model.constraints()):
+    for index, constraint in enumerate(model._meta.constraints()):
         if not holds_in_initial_state(model, constraint, state):
             result.dropped[index] += 1
             return False

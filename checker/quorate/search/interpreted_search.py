@@ -57,7 +57,7 @@ class InterpretedSearch:
 
     def __init__(self, model: Model, max_states: int, interrupted: Callable[[], bool]) -> None:
         self.model, self.max_states, self.interrupted = model, max_states, interrupted
-        declared = model.model_properties()
+        declared = model._meta.model_properties()
         self.invariants = [prop for prop in declared if prop.kind == "invariant"]
         self.step_invariants = [prop for prop in declared if prop.kind == "step_invariant"]
         self.graph = InterpretedGraph()
@@ -87,7 +87,7 @@ class InterpretedSearch:
         # The outermost states get edges only to states that are already in the graph.
         for state_id in range(level_start, len(graph.states)):
             self._expand(state_id, discover=False)
-        graph.initial = {graph.ids[state] for state in self.model.initial_states() if state in graph.ids}
+        graph.initial = {graph.ids[state] for state in self.model._interpreter.initial_states() if state in graph.ids}
         return graph
 
     def _add_states(self, states: Iterable[State]) -> None:
@@ -110,9 +110,9 @@ class InterpretedSearch:
 
     def _find_violated(self, props: list[Property], state_id: int, step: Transition | None = None) -> tuple[str, ...]:
         """Return the names of the properties that are false in a state, or for a step from it. Record their errors."""
-        views = [self.model.at(self.graph.states[state_id])]
+        views = [self.model._interpreter.at(self.graph.states[state_id])]
         if step is not None and step.state is not None:
-            views.append(self.model.at(step.state))
+            views.append(self.model._interpreter.at(step.state))
         violated = []
         for prop in props:
             try:
@@ -137,7 +137,7 @@ class InterpretedSearch:
         graph, state = self.graph, self.graph.states[state_id]
         # Cached because callers retry with a smaller radius when a neighborhood is too large.
         if state not in self._steps_cache:
-            self._steps_cache[state] = tuple(self.model.transitions(state))
+            self._steps_cache[state] = tuple(self.model._interpreter.transitions(state))
         for step in self._steps_cache[state]:
             try:
                 is_pruned = step.state is not None and not self._passes_constraints(step.state)

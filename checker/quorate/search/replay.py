@@ -31,20 +31,20 @@ from quorate.search.results import ExploredSpace
 
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
     """Return the first runtime error in a step of action `name`, or in a constraint or step invariant on that step."""
-    for action in model.actions:
+    for action in model._meta.actions:
         if action.name == name:
-            for arguments, before in model.choices(action, old):
+            for arguments, before in model._interpreter.choices(action, old):
                 fault = attempt_step(model, action, arguments, before).fault
                 if fault is not None:
                     return fault
     step_invariants = [prop for prop in properties if prop.kind == "step_invariant"]
-    for step in model.transitions(old, only=name):
+    for step in model._interpreter.transitions(old, only=name):
         if step.state is None:
             continue
         try:
             if violated_constraint(model, step.state) is None:
                 for prop in step_invariants:
-                    condition_holds(prop, model.at(old), model.at(step.state))
+                    condition_holds(prop, model._interpreter.at(old), model._interpreter.at(step.state))
         except ConditionError as error:
             return error.fault
     return None
@@ -60,7 +60,7 @@ class TraceReplayer:
     def witness_trace(self, index: int, state_id: int) -> Trace:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
         prop, path = self.properties[index], self.path_to(state_id)
-        if not self._holds(prop, self.model.at(path[-1])):
+        if not self._holds(prop, self.model._interpreter.at(path[-1])):
             raise self.mismatch(f"the witness of {prop.name} satisfies it in the kernel, but not in Python")
         return self.build_trace("reachable", prop.name, path)
 
@@ -71,7 +71,7 @@ class TraceReplayer:
             case "invariant" | "step_invariant":
                 return self._invariant_trace(violation, path)
             case "deadlock":
-                if any(True for _ in self.model.transitions(path[-1])):
+                if any(True for _ in self.model._interpreter.transitions(path[-1])):
                     raise self.mismatch("a state is a deadlock in the kernel, but has a successor in Python")
                 return self.build_trace("deadlock", None, path)
             case _:
@@ -79,12 +79,12 @@ class TraceReplayer:
 
     def _invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
         prop = self._property_of(violation)
-        views = [self.model.at(path[-1])]
+        views = [self.model._interpreter.at(path[-1])]
         if violation.kind == "step_invariant":
             assert violation.successor is not None
             is_reduced = self.search.canonicalizer or path[-1]._has_versions
             path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
-            views.append(self.model.at(path[-1]))
+            views.append(self.model._interpreter.at(path[-1]))
         if self._holds(prop, *views):
             raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
         if prop is NO_LOCK_CYCLE:
@@ -94,14 +94,16 @@ class TraceReplayer:
     def _violating_successor(self, prop: Property, old: State) -> State:
         """Return a successor of `old` whose step violates a step invariant. The search saw such a step only from an
         equivalent state, with permuted nodes or renumbered versions."""
-        for step in self.model.transitions(old):
+        for step in self.model._interpreter.transitions(old):
             new = step.state
             if new is None:
                 continue
             # Another step from this state may fail, since Python need not take the steps in the kernel's order.
             with suppress(ConditionError):
                 is_pruned = violated_constraint(self.model, new) is not None
-                if not is_pruned and not condition_holds(prop, self.model.at(old), self.model.at(new)):
+                if not is_pruned and not condition_holds(
+                    prop, self.model._interpreter.at(old), self.model._interpreter.at(new)
+                ):
                     return new
         raise self.mismatch(f"a step violates {prop.name} in the kernel, but no step from that state does in Python")
 
@@ -109,7 +111,7 @@ class TraceReplayer:
         if violation.action is None:
             prop = self._property_of(violation)
             name = prop.name
-            fault = find_condition_fault(prop, self.model.at(path[-1]))
+            fault = find_condition_fault(prop, self.model._interpreter.at(path[-1]))
         else:
             name = self.kernel.system.actions[violation.action].name
             fault = find_step_fault(self.model, name, path[-1], self.properties)
@@ -150,7 +152,7 @@ class TraceReplayer:
         return restored
 
     def decode(self, words: tuple[int, ...]) -> State:
-        return self.kernel.codec.decode(words, self.model.variables)
+        return self.kernel.codec.decode(words, self.model._meta.variables)
 
     def build_trace(
         self, kind: str, name: str | None, path: list[State], fault: Fault | None = None, reason: Reason | None = None

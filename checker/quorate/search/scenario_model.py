@@ -64,7 +64,7 @@ class ScenarioModelBuilder:
         )
         if self.triggered is not None:
             members += templates.declare_witness_flag.statements(MET=f"{name}_met")
-        for action in self.model.actions:
+        for action in self.model._meta.actions:
             if action.kind != "init":
                 self._wrap_action(action)
         return self.subclass.build([*self._generate_predicates(at_end)])

@@ -84,7 +84,7 @@ class ScenarioRestriction:
         # The first search of a scenario watches nothing, and so has rejected any use of history by the model itself.
         cls._watches_lemma = watched in model._selected_lemmas
         scope, self.source_path = builder.module.names, builder.module.path
-        self.model = cls(**model.parameters_in_use)
+        self.model = cls(**model._meta.parameters_in_use)
         self.goals = [
             Property("reachable", scope[f"{self.prefix}_taken_{k}"]) for k in range(1, len(self.pattern.labels) + 1)
         ]
@@ -93,7 +93,7 @@ class ScenarioRestriction:
         self.end_checks = [Property(prop.kind, scope[f"{self.prefix}_behind_{k}"]) for k, prop in enumerate(at_end)]
         self.originals = {check.name: prop for check, prop in zip(self.end_checks, at_end, strict=True)}
         # Register the generated properties so that a check can select them by name.
-        cls.properties = [*type(model).model_properties(), *self.goals, *([self.unseen] if self.unseen else [])]
+        cls.properties = [*type(model)._meta.model_properties(), *self.goals, *([self.unseen] if self.unseen else [])]
 
     def translate_result(
         self, result: CheckResult, rechecked: Mapping[str, PropertyResult] | None = None, names: Sequence[str] = ()
@@ -176,7 +176,7 @@ class ScenarioRestriction:
     def truncate_trace(self, trace: Trace, prop: Property) -> Trace:
         """Return the prefix of a trace of `model` that ends where `prop` is violated or, for a goal, reached."""
         full, model = self.strip_trace(trace), self.original
-        views = [model.at(model.state_from_data(step.state)) for step in full.steps]
+        views = [model._interpreter.at(model._interpreter.state_from_data(step.state)) for step in full.steps]
         if prop.kind == "step_invariant":
             last, deciding = len(views) - 1, views[-2:]
         else:
@@ -199,8 +199,8 @@ class ScenarioRestriction:
 def _unused_prefix(model: Model) -> str:
     """Return a prefix for generated names: "along", with underscores appended until no name in the model, including
     action arguments, starts with it."""
-    taken = {*dir(type(model)), *model.variables, *(prop.name for prop in model.model_properties())}
-    taken.update(name for action in model.actions for name in action.body.__code__.co_varnames)
+    taken = {*dir(type(model)), *model._meta.variables, *(prop.name for prop in model._meta.model_properties())}
+    taken.update(name for action in model._meta.actions for name in action.body.__code__.co_varnames)
     name = "along"
     while any(other.startswith(name) for other in taken):
         name += "_"

@@ -106,7 +106,7 @@ class CheckResultBuilder:
         growth = variable_growth(search) if self.ended_early else ()
         return CheckResult(
             model=type(self.model).__name__,
-            parameters=self.model.parameter_values,
+            parameters=self.model._meta.parameter_values,
             verdict=worst_verdict(verdicts),
             states=States(
                 generated=search.generated,
@@ -205,7 +205,7 @@ class CheckResultBuilder:
         if not self.search.is_fully_expanded:
             yield from self._lint_warnings(("Q904",))
             return
-        variables = list(self.model.variables)
+        variables = list(self.model._meta.variables)
         frozen = {variables[index] for index in write_set(tuple(action.body for action in self._disabled_actions))}
         # The search has measured which actions fire and which variables change, so skip the static guesses.
         yield from self._lint_warnings(("Q901", "Q903", "Q904", "Q908"))
@@ -223,7 +223,7 @@ class CheckResultBuilder:
 
     def _lint_warnings(self, excluded: tuple[str, ...]) -> tuple[Diagnostic, ...]:
         """Return the static warnings about the model's source, except those with an `excluded` code."""
-        if len(self.selected) < len(self.model.model_properties()):
+        if len(self.selected) < len(self.model._meta.model_properties()):
             # Unread variables can be identified only if every property was compiled.
             return tuple(crashed_timer_warnings(self.model, self.kernel.system))
         diagnostics = lint_warnings(self.model, self.kernel.system)
@@ -265,7 +265,7 @@ class CheckResultBuilder:
             return self._default_verdict()
         if self.stopped is not None and self.stopped.cause != "walks":
             return self.stopped
-        declared, name = self.model.model_properties(), type(self.model).__name__
+        declared, name = self.model._meta.model_properties(), type(self.model).__name__
         if not declared:
             return Vacuous(NoProperty(name, tuple(undecorated_invariants(self.model))))
         return Vacuous(
@@ -346,7 +346,7 @@ def collect_cuts(model: Model, kernel: Kernel, search: ExploredSpace, initial_cu
     for site, count in zip(kernel.system.sites, search.stats.cuts, strict=False):
         if site.kind == "within" and count:
             counts[site.span] = counts.get(site.span, 0) + count
-    constraints = zip(model.constraints(), search.stats.dropped, strict=False)
+    constraints = zip(model._meta.constraints(), search.stats.dropped, strict=False)
     return (
         *(Cut(span.text(), count, span) for span, count in counts.items()),
         *(Cut(constraint.name, count) for constraint, count in constraints if count),

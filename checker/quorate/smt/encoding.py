@@ -68,7 +68,7 @@ class ModelEncoding:
         """Return the concrete state that a z3 model assigns to a symbolic state."""
         pairs = zip(self.system.variables, state, strict=True)
         values = tuple(encoder_for(kind).decode(value, solution) for (_, kind), value in pairs)
-        return State(self.model.variables, values)
+        return State(self.model._meta.variables, values)
 
     def encode_step(self, action: int, before: list[Value], prefix: str) -> SymbolicStep:
         return encode_action(self.system, action, before, prefix)
@@ -131,7 +131,7 @@ def symbolic_state(model: Model, system: ir.System, prefix: str, only: Container
     ]
     queue_constraints = [
         _queue_constraint(kind, value)
-        for (_, kind), value, declared in zip(system.variables, values, model.variables.values(), strict=True)
+        for (_, kind), value, declared in zip(system.variables, values, model._meta.variables.values(), strict=True)
         if value is not None and isinstance(declared, NetworkType) and isinstance(kind, MapType)
     ]
     return SymbolicState(values, and_(*symbols.constraints, *queue_constraints))

@@ -109,9 +109,9 @@ def model_to_data(spec: str, model: type[Model]) -> dict[str, Any]:
         "name": spec,
         "class": model.__name__,
         "doc": class_docstring(model),
-        "parameters": [_parameter_to_data(param) for param in model.parameters().values()],
-        "properties": [{"name": p.name, "kind": p.kind, "doc": p.doc} for p in model.model_properties()],
-        "lemmas": [{"name": lemma.name, "doc": lemma.doc} for lemma in model.model_lemmas()],
+        "parameters": [_parameter_to_data(param) for param in model._meta.parameters().values()],
+        "properties": [{"name": p.name, "kind": p.kind, "doc": p.doc} for p in model._meta.model_properties()],
+        "lemmas": [{"name": lemma.name, "doc": lemma.doc} for lemma in model._meta.model_lemmas()],
         "expected": None if model.expected is None else _bug_to_data(model),
         "variants": [
             {"name": _variant_spec(spec, v), "doc": class_docstring(v), **_bug_to_data(v)} for v in find_variants(model)
@@ -122,22 +122,23 @@ def model_to_data(spec: str, model: type[Model]) -> dict[str, Any]:
 def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
     page.line((printable(spec), BOLD), f"  {model.__name__}" if model.__name__ not in spec else "")
     write_prose(page, "\n".join(map(printable, class_docstring(model).split("\n"))), indent=2)
-    if model.parameters():
+    if model._meta.parameters():
         page.blank()
         rows: list[list[Segment]] = [
             [name, _format_default_value(p), p.allowed(), printable(p.doc) + (" (a bound)" if p.is_bound else "")]
-            for name, p in model.parameters().items()
+            for name, p in model._meta.parameters().items()
         ]
         page.table(["parameter", "default", "allowed", ""], rows, indent=2)
-    if model.model_properties():
+    if model._meta.model_properties():
         page.blank()
         rows = [
-            [p.name, p.kind.replace("_", " "), printable(_collapse_whitespace(p.doc))] for p in model.model_properties()
+            [p.name, p.kind.replace("_", " "), printable(_collapse_whitespace(p.doc))]
+            for p in model._meta.model_properties()
         ]
         page.table(["property", "kind", ""], rows, indent=2)
-    if model.model_lemmas():
+    if model._meta.model_lemmas():
         page.blank()
-        rows = [[lemma.name, printable(_collapse_whitespace(lemma.doc))] for lemma in model.model_lemmas()]
+        rows = [[lemma.name, printable(_collapse_whitespace(lemma.doc))] for lemma in model._meta.model_lemmas()]
         page.table(["lemma", ""], rows, indent=2)
     if model.expected is not None:
         page.blank()

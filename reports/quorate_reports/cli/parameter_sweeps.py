@@ -39,7 +39,7 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
     if not assignments and model.expected is not None:
         # A broken variant defaults to the parameters that expose its bug.
         return ParameterGrid((), (model.expected.found_at,))
-    declared = {**model._node_counts(), **model.parameters()}
+    declared = {**model._meta.node_counts(), **model._meta.parameters()}
     domains: dict[str, list[Constant]] = {}
     swept = []
     for text in assignments:
@@ -48,7 +48,7 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
         if not equals or not name:
             raise UsageError(f"-p {text}: expected name=value or name=low..high")
         if name not in declared:
-            raise unknown_parameter(model.__name__, name, model.parameters() or declared)
+            raise unknown_parameter(model.__name__, name, model._meta.parameters() or declared)
         if name in domains:
             raise UsageError(f"-p {name} is given twice", hint=f"for a sweep, write -p {name}=low..high")
         domains[name] = _parse_values(declared[name], value.strip())
@@ -61,7 +61,10 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
 
 def split_unbounded_params(model: type[Model], options: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the names of the numeric parameters given as `-p NAME=any`, and the remaining `-p` options."""
-    numeric = [*model._node_counts(), *(name for name, param in model.parameters().items() if param.choices is None)]
+    numeric = [
+        *model._meta.node_counts(),
+        *(name for name, param in model._meta.parameters().items() if param.choices is None),
+    ]
     free = {text: text.partition("=")[0].strip() for text in options if text.partition("=")[2].strip() == "any"}
     free = {text: name for text, name in free.items() if name in numeric}
     return tuple(dict.fromkeys(free.values())), tuple(text for text in options if text not in free)

@@ -73,7 +73,9 @@ def _describe_failure(name: str, verdict: Verdict) -> tuple[str, str, Span | Non
 
 def definition_spans(model: Model) -> dict[str, Span]:
     """Return the source span of each property by name, and the span of the model class under the key ""."""
-    spans = {prop.name: span for prop in model.model_properties() if (span := _span_of(type(model), prop)) is not None}
+    spans = {
+        prop.name: span for prop in model._meta.model_properties() if (span := _span_of(type(model), prop)) is not None
+    }
     model_span = class_span(type(model))
     return spans if model_span is None else {**spans, "": model_span}
 

@@ -76,9 +76,9 @@ class ModelExplorer:
 
     def __init__(self, model: Model) -> None:
         self.model = model
-        self.initial_states = model.initial_states()
+        self.initial_states = model._interpreter.initial_states()
         self._participants = Participants(model)
-        read_sets = [variables_read(prop, model) for prop in model.model_properties() if prop.kind != "reachable"]
+        read_sets = [variables_read(prop, model) for prop in model._meta.model_properties() if prop.kind != "reachable"]
         self._property_reads = tuple(dict.fromkeys(name for names in read_sets for name in names))
         # Keyed by raw values: states that differ only in version numbers compare equal but have different successors.
         self._cache: OrderedDict[tuple[Any, ...], tuple[Transition, ...]] = OrderedDict()
@@ -90,7 +90,7 @@ class ModelExplorer:
     def transitions(self, state: State) -> tuple[Transition, ...]:
         key = state._values
         if key not in self._cache:
-            self._cache[key] = tuple(self.model.transitions(state))
+            self._cache[key] = tuple(self.model._interpreter.transitions(state))
             if len(self._cache) > MAX_CACHED_STATES:
                 self._cache.popitem(last=False)
         return self._cache[key]
@@ -121,7 +121,7 @@ class ModelExplorer:
         """Return the outgoing steps and disabled actions of `state`, the state at the end of `path`. Idle and pruned
         steps sort last."""
         # A transaction's step is disabled only because its client is elsewhere, or waits for a lock.
-        names = [a.name for a in self.model.actions if a.kind != "init" and a.name not in step_labels(self.model)]
+        names = [a.name for a in self.model._meta.actions if a.kind != "init" and a.name not in step_labels(self.model)]
         blocked = [self._explain_blocked(state, name) for name in names]
         choices = sorted(self._step_choices(path, state), key=lambda step: (step.cut is not None, step.is_idle))
         return NextStepMenu(tuple(choices), tuple(action for action in blocked if action.reasons))

@@ -73,7 +73,9 @@ class ModelRunner:
             if action.kind == "init" or (action.name.startswith(methods) and not action.name.startswith(prefix)):
                 continue
             for arguments, before in self.model.choices(action, state):
-                if arguments.get("w") == client and (step := self.model._run_action(action, arguments, before)):
+                if arguments.get("w") == client and (
+                    step := self.model._interpreter.run_action(action, arguments, before)
+                ):
                     if step.fault is not None:
                         raise ModelFaultError(f"{step.action}: {step.fault}")
                     if step.state is not None:

@@ -73,12 +73,12 @@ class _InterpreterAuditor:
         self._steps: dict[int, list[Transition]] = {}
 
     def state(self, state_id: int) -> State:
-        return self.search.kernel.codec.decode(self.search.store.state(state_id), self.model.variables)
+        return self.search.kernel.codec.decode(self.search.store.state(state_id), self.model._meta.variables)
 
     def all_steps(self, state_id: int) -> list[Transition]:
         """Return every step from a state, including pruned and failing ones."""
         if state_id not in self._steps:
-            self._steps[state_id] = list(self.model.transitions(self.state(state_id)))
+            self._steps[state_id] = list(self.model._interpreter.transitions(self.state(state_id)))
         return self._steps[state_id]
 
     def completed_steps(self, state_id: int) -> list[Transition]:
@@ -114,13 +114,13 @@ class _InterpreterAuditor:
     def _allowed_successors(self, state_id: int) -> list[State]:
         """Return the successors of a state that satisfy all constraints."""
         successors = [step.state for step in self.completed_steps(state_id) if step.state is not None]
-        constraints = self.model.constraints()
+        constraints = self.model._meta.constraints()
         return [state for state in successors if all(self._evaluate(prop, state_id, state) for prop in constraints)]
 
     def _evaluate(self, prop: Property, state_id: int, *states: State) -> bool:
         self.evaluations += 1
         try:
-            return condition_holds(prop, *map(self.model.at, states))
+            return condition_holds(prop, *map(self.model._interpreter.at, states))
         except ConditionError as error:
             self._raise_mismatch(f"{prop.name} fails{error.detail}", state_id)
 

@@ -106,7 +106,7 @@ class ScenarioChecker:
         """Return True if the scenario can be completed from the last state of a trace."""
         model = self.scenario.model
         kernel = kernel_for_build(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
-        last = kernel.codec.encode(model.state_from_data(trace.steps[-1].state))
+        last = kernel.codec.encode(model._interpreter.state_from_data(trace.steps[-1].state))
         with closing(BreadthFirstSearch(kernel, [last], [], Limits(max_time=self._seconds_left()))) as search:
             search.interrupted = self.options.interrupted
             run_until_stopped(search.run)

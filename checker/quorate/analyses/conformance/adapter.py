@@ -112,7 +112,7 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
     UsageError if there are none, or if the adapter does not override `state`."""
     require_adapter_class(adapter)
     model = as_model_instance(adapter.model)
-    actions = [action.name for action in model.actions if action.kind != "init"]
+    actions = [action.name for action in model._meta.actions if action.kind != "init"]
     # An action may be named `per` or `log_file`, because only adapters for logs use those attributes.
     reserved = {*dir(Adapter), *Adapter.__annotations__} - {"per", "log_file"}
     implemented = [name for name in actions if name not in reserved and callable(getattr(adapter, name, None))]
@@ -120,7 +120,7 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
         hint = f"add methods such as {join_names(actions[:3])}"
         raise UsageError(f"{adapter.__name__} implements no action of {type(model).__name__}", hint=hint)
     if adapter.state is Adapter.state:
-        hint = f"define state() to return variables such as {join_names(list(model.variables)[:3])}"
+        hint = f"define state() to return variables such as {join_names(list(model._meta.variables)[:3])}"
         raise UsageError(f"{adapter.__name__} has no state method, so nothing would be compared", hint=hint)
     return implemented
 

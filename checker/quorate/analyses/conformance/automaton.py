@@ -37,7 +37,7 @@ class MonitorAutomaton:
         self.interrupted = interrupted
         self.model, self.interpreter = model, EventInterpreter(model, hidden)
         self.hidden = [Event(0, name) for name in hidden]
-        self.initial = start or model.initial_states()
+        self.initial = start or model._interpreter.initial_states()
         if not self.initial:
             raise NothingCheckedError(f"{type(model).__name__} has no initial state")
         self._python_engine = PythonEngine(model, interrupted)

@@ -44,7 +44,7 @@ def diagnose_rejection(
         # Earlier states need fewer unreported steps, so report the first one that shows the same mismatch.
         values = {name: step.state[name] for name in mismatched}
         before = next((state for state in possible if all(state[name] == values[name] for name in values)), before)
-    counters = {name for name, kind in model.variables.items() if isinstance(kind, GivenType)}
+    counters = {name for name, kind in model._meta.variables.items() if isinstance(kind, GivenType)}
     samples = tuple(
         {name: value for name, value in state.to_data().items() if name not in counters}
         for state in possible[:MAX_STATES_SHOWN]
@@ -70,7 +70,7 @@ def _closest_step(
     candidates: list[tuple[int, State, Attempt, list[str]]] = []
     has_enabled_step = False
     for state in possible:
-        matching = (choice for choice in model.choices(narrowed, state) if event.matches_args(choice[0]))
+        matching = (choice for choice in model._interpreter.choices(narrowed, state) if event.matches_args(choice[0]))
         for arguments, before in islice(matching, MAX_CHOICES_TRIED):
             outcome = attempt_step(model, action, arguments, before)
             after = outcome.state or (force_step(model, action, arguments, before) if event.state else None)
@@ -103,17 +103,17 @@ def _explain_missing_step(action: Action | None, event: Event) -> RejectionReaso
 
 def _enabled_steps(model: Model, state: State) -> Iterator[str]:
     """Yield the steps that are enabled in a state. An action with too many choices to try appears as `name(…)`."""
-    for action in model.actions:
+    for action in model._meta.actions:
         if action.kind == "init":
             continue
-        choices = list(islice(model.choices(narrow_action(action, {}), state), MAX_CHOICES_TRIED + 1))
+        choices = list(islice(model._interpreter.choices(narrow_action(action, {}), state), MAX_CHOICES_TRIED + 1))
         if len(choices) > MAX_CHOICES_TRIED:
             yield f"possibly {action.name}(…)"
             continue
-        steps = (model._run_action(action, arguments, before) for arguments, before in choices)
+        steps = (model._interpreter.run_action(action, arguments, before) for arguments, before in choices)
         yield from (_format_step(step) for step in steps if step is not None and step.state is not None)
-    for name in loss_actions(model.variables):
-        yield from map(_format_step, model.transitions(state, only=name))
+    for name in loss_actions(model._meta.variables):
+        yield from map(_format_step, model._interpreter.transitions(state, only=name))
 
 
 def _format_step(step: Transition) -> str:

@@ -144,10 +144,10 @@ class ConformanceFailure:
 def step_argument_types(model: Model) -> dict[str, Mapping[str, Type]]:
     """Return the argument types of every action that an event may name."""
     types: dict[str, Mapping[str, Type]] = {
-        action.name: action.arg_types for action in model.actions if action.kind != "init"
+        action.name: action.arg_types for action in model._meta.actions if action.kind != "init"
     }
-    for name, variable in loss_actions(model.variables).items():
-        network = model.variables[variable]
+    for name, variable in loss_actions(model._meta.variables).items():
+        network = model._meta.variables[variable]
         assert isinstance(network, NetworkType)
         # The loss action of a network takes the lost message as its argument.
         types[name] = {"m": network.union}
@@ -159,7 +159,7 @@ class EventInterpreter:
 
     def __init__(self, model: Model, hidden: Sequence[str]) -> None:
         self.model = model
-        self.actions = {action.name: action for action in model.actions if action.kind != "init"}
+        self.actions = {action.name: action for action in model._meta.actions if action.kind != "init"}
         self.argument_types = step_argument_types(model)
         self.parse_node: NodeResolver = parse_node_name
         """The parser for node names. It rejects program ids until the monitor starts binding them."""
@@ -184,7 +184,7 @@ class EventInterpreter:
                     hint = did_you_mean(str(name), parameters) or f"its arguments: {', '.join(parameters) or 'none'}"
                     raise ParameterError(f"{prefix}{event.action} has no argument {name}", hint=hint)
             _reject_versions(parameters, event.arguments, prefix)
-        variables = self.model.variables
+        variables = self.model._meta.variables
         for name in event.state:
             if name not in variables:
                 hint = did_you_mean(str(name), variables) or f"its variables are {', '.join(variables)}"
@@ -210,12 +210,12 @@ class EventInterpreter:
         data = event.normalized()
         self.validate_names(data)
         kinds = self.argument_types.get(event.action or "", {})
-        return _convert(kinds, data.arguments, parse_node), _convert(self.model.variables, data.state, parse_node)
+        return _convert(kinds, data.arguments, parse_node), _convert(self.model._meta.variables, data.state, parse_node)
 
     def validate_values(self, event: Event) -> None:
         """Raise ParameterError for a value outside its type, which indicates a bad log rather than a bad program."""
         kinds = self.argument_types.get(event.action or "", {})
-        for types, values in ((kinds, event.arguments), (self.model.variables, event.state)):
+        for types, values in ((kinds, event.arguments), (self.model._meta.variables, event.state)):
             for name, value in values.items():
                 if name in types:
                     try:

@@ -37,7 +37,9 @@ def covers(adapter: type[Adapter]) -> Callable[..., None]:
     if not any(tour.is_allowed for tour in tours):
         raise NothingCheckedError(f"the adapter implements no action that {type(dfa.model).__name__} enables initially")
     handled = {*implemented, *adapter.hidden}
-    unhandled = [action.name for action in dfa.model.actions if action.kind != "init" and action.name not in handled]
+    unhandled = [
+        action.name for action in dfa.model._meta.actions if action.kind != "init" and action.name not in handled
+    ]
     tests = [pytest.param(tour, id=tour.name) for tour in tours]
     for name in unhandled:
         skipped = pytest.mark.skip(reason=f"{adapter.__name__} neither implements nor hides {name}")

@@ -140,7 +140,7 @@ class CompiledEngine:
 
     def unpack(self, packed: bytes) -> State:
         words = [int.from_bytes(packed[offset : offset + 8], "little") for offset in range(0, len(packed), 8)]
-        return self.kernel.codec.decode(words, self.model.variables)
+        return self.kernel.codec.decode(words, self.model._meta.variables)
 
     def steps(self, state: bytes, event: Event) -> Matches:
         masks = self._event_cache.get(event.key) or self._encode_event(event)
@@ -216,15 +216,22 @@ def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]
 
 def _observed_steps(model: Model, state: State, event: Event, interrupted: Callable[[], bool]) -> Iterator[Transition]:
     """Yield the transitions from a state that have the event's action and arguments, including failing ones."""
-    actions = [action for action in model.actions if action.name == event.action and action.kind != "init"]
+    actions = [action for action in model._meta.actions if action.name == event.action and action.kind != "init"]
     if not actions:
         # The event names a message loss.
-        yield from (step for step in model.transitions(state, only=event.action) if event.matches_args(step.arguments))
+        yield from (
+            step
+            for step in model._interpreter.transitions(state, only=event.action)
+            if event.matches_args(step.arguments)
+        )
     for action in actions:
-        for arguments, before in model.choices(narrow_action(action, event.arguments), state):
+        for arguments, before in model._interpreter.choices(narrow_action(action, event.arguments), state):
             if interrupted():
                 raise KeyboardInterrupt
-            if event.matches_args(arguments) and (step := model._run_action(action, arguments, before)) is not None:
+            if (
+                event.matches_args(arguments)
+                and (step := model._interpreter.run_action(action, arguments, before)) is not None
+            ):
                 yield step
 
 

@@ -81,7 +81,7 @@ class EnabledCalls:
             if len(self._cache) >= MAX_CACHED_POSITIONS:
                 self._cache.clear()
             model = self.dfa.model
-            steps = (step for state in monitor.possible_states() for step in model.successors(state))
+            steps = (step for state in monitor.possible_states() for step in model._interpreter.successors(state))
             calls = [
                 AdapterCall(step.action, adapter_arguments(step, self.adapter))
                 for step in steps

@@ -47,8 +47,8 @@ class TourGenerator:
 
     def __init__(self, model: Model, action_names: list[str]) -> None:
         self._model = model
-        self._actions = [action for action in model.actions if action.name in action_names]
-        self._parents: dict[State, tuple[State, Transition] | None] = dict.fromkeys(model.initial_states())
+        self._actions = [action for action in model._meta.actions if action.name in action_names]
+        self._parents: dict[State, tuple[State, Transition] | None] = dict.fromkeys(model._interpreter.initial_states())
         self._ending_cache: dict[State, list[TourEnding]] = {}
         self._covered: set[CoverageGoal] = set()
 
@@ -95,8 +95,8 @@ class TourGenerator:
         if state not in self._ending_cache:
             allowed, forbidden = [], dict[CoverageGoal, TourEnding]()
             for action in self._actions:
-                for arguments, before in self._model.choices(action, state):
-                    step = self._model._run_action(action, arguments, before)
+                for arguments, before in self._model._interpreter.choices(action, state):
+                    step = self._model._interpreter.run_action(action, arguments, before)
                     if step is None:
                         goal = action.name, "by", _sole_blocking_line(self._model, action, arguments, before)
                         forbidden.setdefault(goal, TourEnding(Transition(action.name, arguments, None), goal))
@@ -141,9 +141,9 @@ def _sole_blocking_line(model: Model, action: Action, arguments: dict[str, Any],
             lines.append(sys._getframe(1).f_lineno)
 
     body = replace_require(action.body, record_require)
-    working = model._begin_step(before, arguments)
+    working = model._interpreter.begin_step(before, arguments)
     try:
         body(working, **arguments)
     except (StepDisabled, Exception):  # noqa: BLE001 - something else also blocks the step
         return None
-    return lines[0] if len(lines) == 1 and model._make_state(working._working) != before else None
+    return lines[0] if len(lines) == 1 and model._interpreter.make_state(working._working) != before else None

@@ -76,7 +76,7 @@ class ExploredModel:
 
     def view(self, index: int) -> Any:
         """Return the model's view of the state at an index, as a property sees it."""
-        return self.model.at(self.state(index))
+        return self.model._interpreter.at(self.state(index))
 
     def steps(self) -> tuple[IdArray, IdArray, IdArray]:
         return self.graph.edge_arrays()

@@ -29,7 +29,7 @@ def compute_resume_key(
     """Return the JSON resume key for a search of the `chosen` properties. A `Checkpoint` numbers actions and properties
     by their positions in this key."""
     fingerprints, layout = method(model), state_layout(system.variables)
-    declared = {action.name: action for action in model.actions}
+    declared = {action.name: action for action in model._meta.actions}
 
     def action_fingerprint(name: str) -> str:
         action = declared.get(name)
@@ -45,12 +45,12 @@ def compute_resume_key(
 
     return {
         "model": type(model).__name__,
-        "parameters": dict(model.parameter_values),
+        "parameters": dict(model._meta.parameter_values),
         "options": options,
         "words": layout.words,
         "variables": [[name, canonical_type(kind), layout.offsets[name]] for name, kind in system.variables],
         "actions": [[action.name, action_fingerprint(action.name)] for action in system.actions],
-        "constraints": property_fingerprints(model.constraints()),
+        "constraints": property_fingerprints(model._meta.constraints()),
         "properties": property_fingerprints(chosen),
         "corrections": list(correction_names(model)),
     }

@@ -29,7 +29,9 @@ def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -
     value unless it is the one that is raised.
     """
     declared = {name: param for name, param in declared_parameters(model).items() if name in free}
-    given = {name: param.resolve(model.parameters_in_use) for name, param in declared.items() if param.choices is None}
+    given = {
+        name: param.resolve(model._meta.parameters_in_use) for name, param in declared.items() if param.choices is None
+    }
     default = {name: value for name, value in given.items() if type(value) is int}
     points = [{name: point.get(name, value) for name, value in default.items()} for point in searched or [default]]
     lowest = {name: min(point[name] for point in points) for name in default}

@@ -95,7 +95,7 @@ def _drop_unique_constraints(model: type[Model], table: str) -> Iterator[Mutant]
 
 def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     """Return True if the definition of `name` in `owner` may run as an action of the model or as a helper of one."""
-    declared = model.lookup(name)
+    declared = model._meta.lookup(name)
     if isinstance(declared, Property):
         return False
     if isinstance(declared, ActionDeclaration):

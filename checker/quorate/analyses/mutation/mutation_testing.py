@@ -259,7 +259,7 @@ class _MutantTask:
 
     def _find_violated(self, build: ModelBuild, result: CheckResult) -> Iterator[str]:
         """Yield the properties that a mutant violates, rechecking it for undecided tracked properties."""
-        declared = {prop.name for prop in build.model.model_properties()}
+        declared = {prop.name for prop in build.model._meta.model_properties()}
         while True:
             violated = declared & {p.name for p in result.properties if isinstance(p.verdict, Violated)}
             yield from sorted(violated)

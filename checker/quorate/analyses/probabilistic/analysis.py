@@ -88,7 +88,7 @@ def how_likely(
         raise UsageError(f"unknown schedule {schedule}", hint=f"use {' or '.join(SCHEDULERS)}")
     exact_rates = _normalize_rates(model, rates or {}, schedule)
     selected = _select_properties(model, questions)
-    for kind in (version for declared in model.variables.values() for version in version_types(declared)):
+    for kind in (version for declared in model._meta.variables.values() for version in version_types(declared)):
         # A step that only creates a version leads back to an equal state, so it would not be counted.
         hint = "declare it as Int(0, limit), with a Bound that limits the search"
         raise UsageError(f"cannot compute probabilities with {kind.noun_phrase()}, which is unbounded", hint=hint)
@@ -107,7 +107,7 @@ def how_likely(
         solver = _MdpPropertySolver(explored, conditions.evaluate(run), SCHEDULERS[schedule], runs=runs)
         return ChanceResult(
             model=type(model).__name__,
-            parameters=model.parameter_values,
+            parameters=model._meta.parameter_values,
             schedule=schedule,
             answers=tuple(solver.solve(prop) for prop in selected),
             states=run.search.store.count,
@@ -122,7 +122,7 @@ def _normalize_rates(model: Model, rates: Mapping[str, float | Fraction], schedu
     """Return the rates as simple fractions of the smallest. Raises ParameterError for an invalid action or rate."""
     if rates and schedule != "uniform":
         raise UsageError("rates apply only to the uniform schedule", hint='add schedule="uniform"')
-    actions = [action.name for action in model.actions]
+    actions = [action.name for action in model._meta.actions]
     for name, rate in rates.items():
         if name not in actions:
             raise ParameterError(f"{type(model).__name__} has no action {name}", hint=did_you_mean(name, actions))
@@ -134,7 +134,7 @@ def _normalize_rates(model: Model, rates: Mapping[str, float | Fraction], schedu
 
 def _select_properties(model: Model, names: Sequence[str] | None) -> tuple[MdpQuery, ...]:
     """Return the named probabilistic properties, or all. Raises an error if a name is unknown or none exist."""
-    declared = {prop.name: prop for prop in model._probabilistic_queries()}
+    declared = {prop.name: prop for prop in model._meta.probabilistic_queries()}
     if not declared:
         hint = "add @chance to a method that returns True in the goal states"
         raise NothingCheckedError(f"{type(model).__name__} has no @chance or @expected property", hint=hint)
@@ -143,7 +143,7 @@ def _select_properties(model: Model, names: Sequence[str] | None) -> tuple[MdpQu
             hint = did_you_mean(name, declared) or f"choose from {', '.join(declared)}"
             raise ParameterError(f"{type(model).__name__} has no probabilistic property {name}", hint=hint)
     chosen = tuple(prop for name, prop in declared.items() if names is None or name in names)
-    actions = [action.name for action in model.actions if action.kind != "init"]
+    actions = [action.name for action in model._meta.actions if action.kind != "init"]
     for prop in chosen:
         if isinstance(prop.reward, str) and prop.reward not in actions:
             hint = did_you_mean(prop.reward, actions) or f"choose from {', '.join(actions)}"
@@ -189,7 +189,9 @@ class _MdpPropertySolver:
 
     def solve(self, prop: MdpQuery) -> Answer:
         goal = self.conditions[prop.predicate]
-        horizon = None if prop.within is None else evaluate_constant(prop.within, self.explored.model.parameters_in_use)
+        horizon = (
+            None if prop.within is None else evaluate_constant(prop.within, self.explored.model._meta.parameters_in_use)
+        )
         curve = tuple(self._cumulative_curve(prop, goal, horizon))
         extremes = curve[-1] if horizon is not None else [self._solve_unbounded(prop, goal, s) for s in self.schedulers]
         return Answer(

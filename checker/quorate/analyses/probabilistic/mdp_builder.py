@@ -36,7 +36,7 @@ class ExploredMdp:
         """With `self_loops`, steps that never change the state are choices too. `rates` override the actions' rates."""
         self.run, self.model = run, run.model
         self.action_by_name = {
-            action.name: replace(action, rate=rates.get(action.name, action.rate)) for action in run.model.actions
+            action.name: replace(action, rate=rates.get(action.name, action.rate)) for action in run.model._meta.actions
         }
         self.system = run.kernel.system
         label_arguments = {
@@ -98,7 +98,7 @@ class ExploredMdp:
         encode = self.run.kernel.codec.encode
         rows: dict[Any, dict[int, int]] = {}
         scales = {name: _common_denominator(action.drawn.values()) for name, action in self.action_by_name.items()}
-        for step in self.model.initial_transitions():
+        for step in self.model._interpreter.initial_transitions():
             state = self.sink if step.state is None else ids.get(encode(step.state), self.sink)
             weight = self._draw_weight(step) * scales.get(step.action, 1)
             if weight:

@@ -67,7 +67,7 @@ def unchecked_assumptions(model: Model, system: ir.System, steps: Iterable[Symbo
 
 def instance_scope(model: Model) -> ProofScope:
     """Return the scope of a proof at the model's own parameter values."""
-    values = {name: param.resolve(model.parameters_in_use) for name, param in declared_parameters(model).items()}
+    values = {name: param.resolve(model._meta.parameters_in_use) for name, param in declared_parameters(model).items()}
     return ProofScope(fixed=tuple((name, value) for name, value in values.items() if type(value) is int))
 
 
@@ -107,7 +107,10 @@ def proof_bounds(
     `goals` do not otherwise use. Any finite execution satisfies such a bound once these parameters are large enough.
     So is a guard that the proof does not assume, whose `id` is in `ignored`.
     """
-    systems = [system, *([compile_inits(model)] if any(action.kind == "init" for action in model.actions) else [])]
+    systems = [
+        system,
+        *([compile_inits(model)] if any(action.kind == "init" for action in model._meta.actions) else []),
+    ]
     guards = [(node, owner) for owner in systems for node in walk_ir(owner.actions) if _is_within_guard(node)]
     conditions = [*(guard.condition for guard, _ in guards), *(c.condition for c in constraint_clauses(system))]
     limit_uses = Counter(name for condition in conditions for name in _limit_parameters(condition) or ())

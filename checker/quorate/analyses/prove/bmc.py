@@ -81,7 +81,7 @@ def bounded_check(
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
     return CheckResult(
         model=type(model).__name__,
-        parameters=model.parameter_values,
+        parameters=model._meta.parameter_values,
         verdict=worst_verdict((*violated, Inconclusive(progress.inconclusive_reason(max_depth)))),
         states=States(0, 0, 0, progress.depth, 0, 0),
         seconds=Seconds(ended - started, 0.0, encoded_at - started, ended - encoded_at),
@@ -169,7 +169,7 @@ class _BmcUnroller:
     def __init__(self, model: Model, goals: Sequence[Property], seconds: float | None) -> None:
         self.model, self.goals, self.seconds = model, goals, seconds
         self.deadline = None if seconds is None else time.perf_counter() + seconds
-        invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
+        invariants = [prop for prop in model._meta.model_properties() if prop.kind == "invariant"]
         props = list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)]))
         prover = Prover(
             ModelBuild(model), props, QUERY_SECONDS, self._should_stop_proving, lambda line: None, minimize_core=False
@@ -263,7 +263,7 @@ class _BmcUnroller:
 
     def _fault_trace(self, action: str, states: Sequence[Any]) -> Trace:
         """Return the trace through `states`, after confirming natively that `action` fails in the last one."""
-        fault = find_step_fault(self.model, action, self.model.state_from_data(dict(states[-1])))
+        fault = find_step_fault(self.model, action, self.model._interpreter.state_from_data(dict(states[-1])))
         if fault is None:
             raise InternalError("z3 found a failing step that succeeds in native Python", hint=BUG_REPORT_HINT)
         trace = replay_trace(self.model, Property("invariant", _always_false), None, states)

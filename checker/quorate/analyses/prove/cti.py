@@ -26,14 +26,14 @@ def replay_trace(model: Model, prop: Property, action: str | None, states: Seque
 
     With `action`, the trace is a CTI whose last step is that action. Raises InternalError if native Python disagrees.
     """
-    start, *successors = (model.state_from_data(dict(state)) for state in states)
+    start, *successors = (model._interpreter.state_from_data(dict(state)) for state in states)
     run = Execution(start)
     for index, state in enumerate(successors, 1):
         step = find_step_between(model, run.last_state, state, action if index == len(successors) else None)
         if step is None:
             raise InternalError("z3 found a step that native Python cannot replay", hint=BUG_REPORT_HINT)
         run = run.extended(step)
-    views = [model.at(state) for state in run.states[-2 if prop.kind == "step_invariant" else -1 :]]
+    views = [model._interpreter.at(state) for state in run.states[-2 if prop.kind == "step_invariant" else -1 :]]
     if holds_natively(prop, *views) != (prop.kind == "reachable"):
         raise InternalError(f"native Python and z3 disagree on {prop.name} in the last state", hint=BUG_REPORT_HINT)
     reason = None if prop.kind == "reachable" else explain_property(prop, *views)
@@ -54,8 +54,8 @@ def diagnose_cti(
 ) -> Induction:
     """Determine whether a CTI's first state is reachable, and which of the unassumed invariants `others` it
     violates."""
-    pre_state = model.state_from_data(dict(trace.steps[0].state))
-    contradicts = tuple(other.name for other in others if not holds_natively(other, model.at(pre_state)))
+    pre_state = model._interpreter.state_from_data(dict(trace.steps[0].state))
+    contradicts = tuple(other.name for other in others if not holds_natively(other, model._interpreter.at(pre_state)))
     is_reachable: bool | None = None
     # z3 may choose bounds so large that the states cannot be packed or an @init fails.
     with suppress(LoadError):

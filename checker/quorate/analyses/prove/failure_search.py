@@ -31,7 +31,7 @@ def find_step_failure(
     The search stops at the first state space that is too large. A network's capacity is only a limit of the explicit
     search, so a full network counts as a failure only at the given values.
     """
-    variables, deadline = build.model.variables, time.perf_counter() + seconds
+    variables, deadline = build.model._meta.variables, time.perf_counter() + seconds
     try_nearby = any(not isinstance(variables.get(failure.variable or ""), NetworkType) for failure in suspects)
     for candidate in itertools.chain([build], itertools.islice(_nearby_builds(build, free), MAX_SEARCHES * try_nearby)):
         remaining = deadline - time.perf_counter()
@@ -53,8 +53,10 @@ def find_step_failure(
 def _nearby_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuild]:
     """Yield the model with fewer nodes, with each free parameter raised by one, and with a few more nodes."""
     model = build.model
-    declared = {name: param for name, param in {**model.parameters(), **model._node_counts()}.items() if name in free}
-    values: dict[str, Any] = {name: param.resolve(model.parameters_in_use) for name, param in declared.items()}
+    declared = {
+        name: param for name, param in {**model._meta.parameters(), **model._meta.node_counts()}.items() if name in free
+    }
+    values: dict[str, Any] = {name: param.resolve(model._meta.parameters_in_use) for name, param in declared.items()}
     sizes = [name for name in node_count_parameters(model) if name in declared]
     smaller = [(name, values[name] - 1) for name in sizes if values[name] > (declared[name].minimum or 1)]
     larger = [(name, values[name] + extra) for extra in range(2, MAX_INCREASE + 1) for name in sizes]

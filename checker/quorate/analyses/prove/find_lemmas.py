@@ -84,7 +84,7 @@ def find_lemmas(
         inference = LemmaInference(build, goals, (), free, spaces, effort, on_progress or (lambda line: None))
         inference.run()
         names = [goal.name for goal in goals]
-        others = [p.name for p in build.model.model_properties() if p.kind == "invariant" and p.name not in names]
+        others = [p.name for p in build.model._meta.model_properties() if p.kind == "invariant" and p.name not in names]
         remaining = max(1.0, max_time - (time.perf_counter() - started))
         proof = prove(
             build, properties=names, lemmas=inference.lemmas, without=others, for_any=for_any, max_time=remaining,

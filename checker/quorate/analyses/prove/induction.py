@@ -298,7 +298,7 @@ class ProofExplainer:
     def base_case_trace(self, goal: int, answer: QueryAnswer) -> Trace:
         """Return the trace of a violation within the first k states."""
         model = self.prover.model
-        if model.state_from_data(dict(answer.states[0])) not in model.initial_states():
+        if model._interpreter.state_from_data(dict(answer.states[0])) not in model._interpreter.initial_states():
             raise InternalError(
                 "z3's trace starts in a state that is not initial in native Python", hint=BUG_REPORT_HINT
             )
@@ -322,5 +322,5 @@ class ProofExplainer:
 def constrained_initial_states(model: Model) -> Iterator[State]:
     """Lazily yield the initial states that satisfy the model's constraints."""
     for state in iter_initial_states(model):
-        if all(holds_in_initial_state(model, constraint, state) for constraint in model.constraints()):
+        if all(holds_in_initial_state(model, constraint, state) for constraint in model._meta.constraints()):
             yield state

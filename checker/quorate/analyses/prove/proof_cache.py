@@ -81,7 +81,7 @@ class ProofCache:
     def _instance_entry(self) -> CacheEntry:
         """Return the instance's entry, or none if the model does not compile or has too many initial states."""
         build, model = self.build, self.build.model
-        starts = list(itertools.islice(model.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
+        starts = list(itertools.islice(model._interpreter.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
         if len(starts) > MAX_KEY_INITIAL_STATES:
             return CacheEntry(None)
         try:
@@ -91,12 +91,14 @@ class ProofCache:
         except LoadError:
             return CacheEntry(None)
         uses = {
-            prop.name: prop.used_names for prop in (*self.properties, *model.model_lemmas()) if prop.uses is not None
+            prop.name: prop.used_names
+            for prop in (*self.properties, *model._meta.model_lemmas())
+            if prop.uses is not None
         }
         states = [None if start.state is None else start.state.to_data() for start in starts]
         # Declared types distinguish a FIFO network from a map. History decides which failures a proof may assume.
-        variables = [(kind, model._declared[name]._is_history) for name, kind in model.variables.items()]
-        question = (system, lemmas, uses, states, variables, model.parameter_values, _bound_texts(system))
+        variables = [(kind, model._declared[name]._is_history) for name, kind in model._meta.variables.items()]
+        question = (system, lemmas, uses, states, variables, model._meta.parameter_values, _bound_texts(system))
         return solver_cache_entry(build.cache_dir, "proof", *question)
 
     def _scope_entry(self, name: str, proof: Proof) -> CacheEntry:
@@ -147,8 +149,8 @@ def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: t
     model = parametric.model
     system = parametric.system([prop for prop in properties if prop._is_provable])
     inits = compile_inits(model)
-    variables = [(kind, model._declared[name].init) for name, kind in model.variables.items()]
-    fixed = {name: value for name, value in model.parameters_in_use.items() if name not in free}
+    variables = [(kind, model._declared[name].init) for name, kind in model._meta.variables.items()]
+    fixed = {name: value for name, value in model._meta.parameters_in_use.items() if name not in free}
     return question_digest(system, inits, variables, fixed, resolver.conditions, _bound_texts(inits))
 
 

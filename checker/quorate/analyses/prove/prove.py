@@ -119,11 +119,11 @@ def prove(
     started, build = time.perf_counter(), as_build(model, cache_dir).with_selected_lemmas(properties).with_history()
     model = build.model
     goals = [prop for prop in select_properties(model, properties, temporal=False) if prop._is_provable]
-    helpers = list(model.model_lemmas() if lemmas is None else lemmas)
+    helpers = list(model._meta.model_lemmas() if lemmas is None else lemmas)
     # Invariants that are not goals can still serve as hypotheses.
-    invariants = [prop for prop in model.model_properties() if prop.kind == "invariant" and prop._is_provable]
+    invariants = [prop for prop in model._meta.model_properties() if prop.kind == "invariant" and prop._is_provable]
     # A shared property gets its `uses` for this model from an equal entry of `lemmas`.
-    with_uses = {prop: prop for prop in model._property_list("lemmas") if prop.uses is not None}
+    with_uses = {prop: prop for prop in model._meta.property_list("lemmas") if prop.uses is not None}
     goals, invariants = ([with_uses.get(prop, prop) for prop in group] for group in (goals, invariants))
     candidates = list(dict.fromkeys([*goals, *helpers, *invariants]))
     _check_lemma_names(model, without, candidates)
@@ -136,9 +136,9 @@ def prove(
             build.system()
     inferred: tuple[FoundLemma, ...] = ()
     if use_cache and lemma_time > 0:
-        inferred = ProofCache(build, model.model_properties()).read().found
+        inferred = ProofCache(build, model._meta.model_properties()).read().found
         candidates += load_lemmas(model, inferred)
-    searched = [prop for prop in model.model_properties() if prop in candidates]
+    searched = [prop for prop in model._meta.model_properties() if prop in candidates]
     with (
         DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped,
         StateSpaceCache(searched, stopped) as spaces,
@@ -172,7 +172,7 @@ def prove(
     result = require_total_history(model, best.to_result(goals))
     if use_cache:
         upheld = {item.name: item.proof for item in result.properties if item.proof is not None}
-        ProofCache(best.build, best.build.model.model_properties()).add(upheld, inferred)
+        ProofCache(best.build, best.build.model._meta.model_properties()).add(upheld, inferred)
     result = _mark_instance_lemmas(result, best.build.model, unbounded)
     if is_hopeless:
         hint = f"Give {join_names(unbounded)} a value to prove the properties for that instance."
@@ -214,7 +214,7 @@ def _failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) 
     model = build.model
     return ProofResult(
         model=type(model).__name__,
-        parameters=model.parameter_values,
+        parameters=model._meta.parameter_values,
         unbounded=(),
         verdict=Violated(trace),
         properties=PropertyResults((*results, fault_result(trace))),
@@ -264,7 +264,7 @@ class ProofAttempt:
         unbounded = () if scope.is_restricted else scope.names
         return ProofResult(
             model=type(model).__name__,
-            parameters=model.parameter_values,
+            parameters=model._meta.parameter_values,
             unbounded=unbounded,
             scope=scope,
             verdict=self.verdict,
@@ -354,7 +354,7 @@ class ProofSession:
         from quorate.analyses.prove.diagnosis.diagnose import diagnose
 
         diagnosis = diagnose(failed, build, free, Deadline(seconds, self.stopped, time.process_time), self.log)
-        given = build.model.parameter_values
+        given = build.model._meta.parameter_values
         for obligation in diagnosis.obligations:
             if obligation.finding is not Finding.FALSE or obligation.property not in attempt.goal_results:
                 continue
@@ -387,7 +387,7 @@ class ProofSession:
         result, started = ParameterizedResult(), time.perf_counter()
         attempts = [tuple(dict.fromkeys([*required, *optional])), *([tuple(required)] if required and optional else [])]
         # The fixed-size encoding cannot represent unbounded integers.
-        has_unbounded_ints = any(map(has_unbounded_int, build.model.variables.values()))
+        has_unbounded_ints = any(map(has_unbounded_int, build.model._meta.variables.values()))
         # Reserve half of the time for a proof at the model's parameter values.
         halfway = None if self.deadline is None else (started + self.deadline) / 2
         deadline = halfway if required else min(started + OPTIONAL_PROOF_SECONDS, halfway or float("inf"))
@@ -409,7 +409,7 @@ class ProofSession:
         """Return the smallest instance in which a search finds a violation of `goals`, or None."""
         # Vary only named node counts: other parameters may be related (quorum sizes), and Node(2) may mean exactly two.
         fixed = {*generalizable_parameters(build.model)} - {*node_count_parameters(build.model)}
-        fixed.update(build.model._node_counts())
+        fixed.update(build.model._meta.node_counts())
         sizes = [name for name in parameters if name not in fixed]
         if not sizes:
             return None
@@ -455,7 +455,7 @@ class ProofSession:
             has_proofs = bool(prover.proved_properties() & set(targets))
             no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
         seconds = self.exploration_seconds(explore_time)
-        others = list(dict.fromkeys([*self.candidates, *build.model.model_lemmas()]))
+        others = list(dict.fromkeys([*self.candidates, *build.model._meta.model_lemmas()]))
         explainer = ProofExplainer(prover, others, self.spaces.reachable(build, seconds) if seconds > 0 else None)
         results = tuple(prover.result(goal, explainer) for goal in targets)
         used = {name for result in results if result.proof is not None for name in result.proof.lemmas}
@@ -530,12 +530,12 @@ def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[]
     """Return why a proof would be vacuous if no step leaves the initial states. Return None otherwise or on timeout."""
     idle = dict[str, None]()
     # A step that changes only history is a stuttering step.
-    ordinary = [name for name in model.variables if not model._declared[name]._is_history]
+    ordinary = [name for name in model._meta.variables if not model._declared[name]._is_history]
     state = None
     for state in initial:
         if stopped():
             return None
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             if step.state is not None and any(step.state[name] != state[name] for name in ordinary):
                 return None
             if step.state is not None:

@@ -21,7 +21,7 @@ MAX_SECONDS = 5.0
 def find_hidden_violation(model: Model) -> HiddenByBound | None:
     """Return a violated invariant or assertion a few steps beyond a `within` or `@constraint` bound, or None. Both
     must hold within the bounds. Other runtime errors are ignored, because a bound exists to avoid them."""
-    invariants = [prop for prop in model.model_properties() if prop.kind in ("invariant", "step_invariant")]
+    invariants = [prop for prop in model._meta.model_properties() if prop.kind in ("invariant", "step_invariant")]
     deadline = time.perf_counter() + MAX_SECONDS
     # Each state is paired with the bound it is beyond, or "". Crossings go first, because no search has covered them.
     frontier = deque((state, _failed_constraint(model, state)) for state in iter_initial_states(model))
@@ -45,9 +45,9 @@ def find_hidden_violation(model: Model) -> HiddenByBound | None:
 def _unbounded_successors(model: Model, state: State, bound: str) -> Sequence[tuple[State | None, str]]:
     """Return a state's successors, ignoring the model's bounds. Pair each with the bound that it exceeds, or "".
     The successor is None for a step that fails an assertion beyond a bound."""
-    pruned = {} if bound else {_step_key(step): step for step in model.transitions(state) if step.cut}
+    pruned = {} if bound else {_step_key(step): step for step in model._interpreter.transitions(state) if step.cut}
     with ignoring_bounds():
-        steps = list(model.transitions(state))
+        steps = list(model._interpreter.transitions(state))
     successors: list[tuple[State | None, str]] = []
     for step in steps:
         cut = pruned.get(_step_key(step))
@@ -74,7 +74,7 @@ def _failed_constraint(model: Model, state: State) -> str:
 def _is_violated(model: Model, prop: Property, old: State, new: State) -> bool:
     states = (new,) if prop.kind == "invariant" else (old, new)
     try:
-        return not condition_holds(prop, *map(model.at, states))
+        return not condition_holds(prop, *map(model._interpreter.at, states))
     except ConditionError:
         # A property may be undefined on states beyond the bounds.
         return False

@@ -89,7 +89,7 @@ def _check_instance(
     enabled = {action.name for action in outcome.actions if action.enabled}
     instances.enabled |= enabled
     subject = ""
-    if outcome.exit_code is Exit.HOLDS and other.model.model_lemmas():
+    if outcome.exit_code is Exit.HOLDS and other.model._meta.model_lemmas():
         outcome, subject = check_lemmas(other, interrupted), " for the lemmas"
     match outcome.verdict:
         case Violated(trace) if must_enable is None or must_enable & enabled:
@@ -107,7 +107,7 @@ def _check_instance(
 
 def check_lemmas(build: ModelBuild, interrupted: Callable[[], bool]) -> CheckResult:
     """Evaluate the model's listed lemmas, which a plain check skips, in its reachable states."""
-    return _limited_check(build, [lemma.name for lemma in build.model.model_lemmas()], interrupted)
+    return _limited_check(build, [lemma.name for lemma in build.model._meta.model_lemmas()], interrupted)
 
 
 def _limited_check(build: ModelBuild, names: list[str] | None, interrupted: Callable[[], bool]) -> CheckResult:
@@ -121,7 +121,7 @@ def _limited_check(build: ModelBuild, names: list[str] | None, interrupted: Call
 
 def _combined_flags(model: Model) -> Iterator[Mapping[str, Constant]]:
     """Yield the overrides that flip two or more Boolean parameters, if the model has few enough."""
-    flipped = [(name, not value) for name, value in model.parameters_in_use.items() if isinstance(value, bool)]
+    flipped = [(name, not value) for name, value in model._meta.parameters_in_use.items() if isinstance(value, bool)]
     for size in range(2, len(flipped) + 1) if len(flipped) <= MAX_COMBINED_FLAGS else ():
         yield from map(dict, itertools.combinations(flipped, size))
 
@@ -136,7 +136,7 @@ def find_declared_violation(model: type[Model], finding: ViolatedAtLargerParamet
     declared = [(name, model, v) for name, v in inspect.getmembers_static(model) if isinstance(v, ExpectedViolation)]
     declared += [(variant.__name__, variant, variant.expected) for variant in find_variants(model) if variant.expected]
     for name, owner, expected in declared:
-        values = {key: param.default for key, param in owner.parameters().items()} | expected.found_at
+        values = {key: param.default for key, param in owner._meta.parameters().items()} | expected.found_at
         if expected.matches(finding.broken) and all(values.get(k) == value for k, value in finding.parameters.items()):
             return name
     return None
@@ -144,7 +144,7 @@ def find_declared_violation(model: type[Model], finding: ViolatedAtLargerParamet
 
 def toggled_parameters(model: Model) -> Iterator[Mapping[str, Constant]]:
     """Yield `{name: value}` for every alternative value of each Boolean or enum parameter."""
-    for name, value in model.parameters_in_use.items():
+    for name, value in model._meta.parameters_in_use.items():
         if isinstance(value, bool | enum.Enum):
             choices = (True, False) if isinstance(value, bool) else type(value)
             yield from ({name: other} for other in choices if other is not value)

@@ -37,7 +37,7 @@ class PropertyInputs:
 
 
 def property_inputs(build: ModelBuild, result: CheckResult, name: str) -> PropertyInputs:
-    system, variables = build.system(), list(build.model.variables)
+    system, variables = build.system(), list(build.model._meta.variables)
     properties: list[Any] = [*system.properties, *system.temporal]
     reads = read_set(tuple(prop for prop in properties if prop.name == name))
     constant = {index for index in reads if variables[index] in result.unchanged}

@@ -85,7 +85,7 @@ def build_receipt(
         result = check(build, interrupted=interrupted)
         builder = _ReceiptBuilder(setup, result)
         builder.findings += _findings_from_check(model, result)
-        if not builder.findings and model.model_lemmas():
+        if not builder.findings and model._meta.model_lemmas():
             on_progress("checking the lemmas")
             builder.evaluate_lemmas(build, interrupted)
         if not builder.findings:
@@ -94,7 +94,9 @@ def build_receipt(
         if not builder.findings:
             on_progress("checking mutants")
             builder.check_mutants(build, workers or default_workers(), seconds, interrupted)
-        if not builder.findings and any(p.kind in ("invariant", "step_invariant") for p in model.model_properties()):
+        if not builder.findings and any(
+            p.kind in ("invariant", "step_invariant") for p in model._meta.model_properties()
+        ):
             on_progress("searching for a proof")
             # The search has already decided this instance, so the proof is optional and only generalizes it.
             try:
@@ -167,8 +169,8 @@ class _ReceiptBuilder:
         """Record the counterexamples that the proof attempt found, which may have any parameter values."""
         if self.proof is None:
             return
-        current: dict[str, Any] = {name: count.default for name, count in model._node_counts().items()}
-        current |= model.parameter_values
+        current: dict[str, Any] = {name: count.default for name, count in model._meta.node_counts().items()}
+        current |= model._meta.parameter_values
         values = {name: value for name, value in self.proof.parameters.items() if current.get(name) != value}
         verdicts = (self.proof.verdict, *(lemma.verdict for lemma in self.proof.lemmas))
         trace = next((verdict.trace for verdict in verdicts if isinstance(verdict, Violated)), None)
@@ -224,7 +226,7 @@ class _ReceiptBuilder:
         code_files = [file for record in self.evidence for file in record.project_files()]
         return Receipt(
             self.setup.spec,
-            model.parameter_values,
+            model._meta.parameter_values,
             result,
             self.proof,
             self.mutation,
@@ -254,7 +256,7 @@ def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptF
         match suspicion:
             case Diagnostic(message=message):
                 yield IneffectiveCode(message)
-            case ConstantVariable(name) if not isinstance(model.variables[name], BoolType):
+            case ConstantVariable(name) if not isinstance(model._meta.variables[name], BoolType):
                 # Booleans are exempt, because an error flag is supposed to stay false.
                 yield IneffectiveCode(f"{name} never changes")
     if all(prop.kind == "reachable" for prop in result.properties):

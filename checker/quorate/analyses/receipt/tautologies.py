@@ -17,7 +17,7 @@ def find_tautologies(build: ModelBuild, interrupted: Callable[[], bool]) -> list
     """Return the names of the properties whose condition is true in every type-correct state. Raise KeyboardInterrupt
     once `interrupted`, because a partial answer would let a receipt claim too much."""
     conditions: dict[str, CompiledInvariant] = {}
-    for prop in build.model.model_properties():
+    for prop in build.model._meta.model_properties():
         # An LTL formula or a refinement does not reduce to a single condition.
         if prop.kind not in ("temporal", "refines"):
             with suppress(LoadError):

@@ -19,24 +19,24 @@ def fixed_sizes(model: Model) -> Iterator[SizeNotRaised]:
     """Yield a caveat for each parameter, node type and named integer type that no larger instance enlarges."""
     cls = type(model)
     raised = {name for values in larger_parameters(model) for name in values}
-    for name, param in model.parameters().items():
+    for name, param in model._meta.parameters().items():
         if param.choices is None and name not in raised:
-            yield SizeNotRaised(f"{name}={model.parameters_in_use[name]}", "its declared maximum")
-    for name, count in model._node_counts().items():
-        if name == count.name and name not in raised and not isinstance(model.lookup(name), Party):
-            size = count.resolve(model.parameters_in_use)
+            yield SizeNotRaised(f"{name}={model._meta.parameters_in_use[name]}", "its declared maximum")
+    for name, count in model._meta.node_counts().items():
+        if name == count.name and name not in raised and not isinstance(model._meta.lookup(name), Party):
+            size = count.resolve(model._meta.parameters_in_use)
             yield SizeNotRaised(f"{name}={size}", "the maximum" if size == count.maximum else "its nodes are ordered")
     for name, declared in model._declarations(Declaration).items():
         is_literal = isinstance(declared, Int) and not any(isinstance(v, Expression) for v in vars(declared).values())
         is_written = is_literal and any(find_declaration(owner, name) for owner in user_classes(cls))
-        if is_written and name not in model.variables:
+        if is_written and name not in model._meta.variables:
             yield SizeNotRaised(f"the range of {name}", "not a parameter")
 
 
 def untested_faults(model: Model) -> Iterator[FaultNotModeled]:
     """Yield a caveat for each kind of fault that could be injected and that the model does not include."""
     included = {"duplication" if kind == "repeat" else kind for kind in model.fault_actions.values()}
-    if all(kind.loss or kind.form == "set" for kind in model.variables.values() if isinstance(kind, NetworkType)):
+    if all(kind.loss or kind.form == "set" for kind in model._meta.variables.values() if isinstance(kind, NetworkType)):
         included.add("loss")
     node_types = model._declarations(Node)
     for kind in FAULT_CAVEATS:
@@ -48,7 +48,7 @@ def untested_faults(model: Model) -> Iterator[FaultNotModeled]:
 
 def _can_inject(model: Model, fault: str) -> bool:
     try:
-        with_faults(type(model), **{fault: 1})(**model.parameters_in_use)
+        with_faults(type(model), **{fault: 1})(**model._meta.parameters_in_use)
     except QuorateError:
         return False
     return True

@@ -68,7 +68,9 @@ class GroupSearch:
         # Imported lazily because it loads z3.
         from quorate.analyses.reduce.dead_cells.sweep import sweep_dead_cells
 
-        initial = next(step.state for step in self.build.model.initial_transitions() if step.state is not None)
+        initial = next(
+            step.state for step in self.build.model._interpreter.initial_transitions() if step.state is not None
+        )
         try:
             swept = sweep_dead_cells(self.system, initial, Deadline(self._time_left, self.options.interrupted))
         except KeyboardInterrupt:
@@ -94,7 +96,12 @@ class GroupSearch:
         if sliced is not None:
             kernel.codec = _ProjectingCodec(sliced, kernel.layout)
         initial = enumerate_initial_states(
-            model, kernel, options.limits, options.interrupted, model.initial_transitions(), options.on_progress
+            model,
+            kernel,
+            options.limits,
+            options.interrupted,
+            model._interpreter.initial_transitions(),
+            options.on_progress,
         )
         search = BreadthFirstSearch(
             kernel,

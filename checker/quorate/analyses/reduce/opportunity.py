@@ -23,7 +23,9 @@ def reducible_properties(
     # Imported lazily because it loads z3.
     from quorate.analyses.reduce.dead_cells.sweep import sweep_dead_cells
 
-    initial = next((step.state for step in build.model.initial_transitions() if step.state is not None), None)
+    initial = next(
+        (step.state for step in build.model._interpreter.initial_transitions() if step.state is not None), None
+    )
     try:
         return candidates if initial and sweep_dead_cells(build.system(candidates), initial, deadline).rules else ()
     except (DeadlineExceeded, KeyboardInterrupt):

@@ -83,8 +83,12 @@ def _can_move(model: Model) -> bool:
         except ConditionError:
             return False
 
-    starts = (step.state for step in model.initial_transitions() if step.state is not None and is_allowed(step.state))
-    steps = ((state, step.state) for state in starts for step in model.transitions(state))
+    starts = (
+        step.state
+        for step in model._interpreter.initial_transitions()
+        if step.state is not None and is_allowed(step.state)
+    )
+    steps = ((state, step.state) for state in starts for step in model._interpreter.transitions(state))
     return any(new is not None and new != old and is_allowed(new) for old, new in steps)
 
 
@@ -144,7 +148,7 @@ def _sum_symmetry(reports: Sequence[Symmetry]) -> Symmetry:
 
 def _without_coverage(result: CheckResult, build: ModelBuild, properties: tuple[Property, ...]) -> CheckResult:
     """Replace the coverage of a single search with the static warnings about the full model."""
-    is_everything = len(properties) == len(build.model.model_properties())
+    is_everything = len(properties) == len(build.model._meta.model_properties())
     find_warnings = lint_warnings if is_everything else crashed_timer_warnings
     warnings = find_warnings(build.model, build.system(properties))
     suspicions = tuple(warning for warning in warnings if warning.code != "Q904" and warning.span is not None)

@@ -72,13 +72,13 @@ class FullModelReplayer(TraceReplayer):
                 if self._is_within_constraints(step)
             )
         run = self._first(run for run in runs if self._evaluate(prop, *run.last_states(count)) is False)
-        reason = explain_property(prop, *map(self.model.at, run.last_states(count)))
+        reason = explain_property(prop, *map(self.model._interpreter.at, run.last_states(count)))
         return self.participants.trace(violation.kind, prop.name, run, None, reason)
 
     def _fault(self, violation: Violation, state: State) -> Fault | None:
         if violation.action is None:
             prop = self._property_of(violation)
-            return find_condition_fault(prop, self.model.at(state))
+            return find_condition_fault(prop, self.model._interpreter.at(state))
         return find_step_fault(self.model, self.kernel.system.actions[violation.action].name, state, self.properties)
 
     def _first(self, runs: Iterator[Execution]) -> Execution:
@@ -98,7 +98,7 @@ class FullModelReplayer(TraceReplayer):
                 raise self.mismatch("the kernel cannot repeat one of its own steps")
             actions.append(self.kernel.system.actions[index].name)
         encode, visited = self.kernel.codec.encode, set[tuple[int, State]]()
-        starts = (step.state for step in self.model.initial_transitions())
+        starts = (step.state for step in self.model._interpreter.initial_transitions())
         stack: list[Iterator[Execution]] = [(Execution(s) for s in starts if s is not None and encode(s) == path[0])]
         while stack and len(visited) < MAX_VISITS + len(path):
             run, depth = next(stack[-1], None), len(stack) - 1
@@ -127,19 +127,19 @@ class FullModelReplayer(TraceReplayer):
         return [step for _, step in sorted(matches, key=lambda match: match[0])]
 
     def _steps(self, state: State, action: str | None) -> Iterator[Transition]:
-        for step in self.model.transitions(state, only=action):
+        for step in self.model._interpreter.transitions(state, only=action):
             self._may_differ |= step.fault is not None
             if step.state is not None:
                 yield step
 
     def _is_within_constraints(self, step: Transition) -> bool:
         assert step.state is not None
-        return all(self._evaluate(constraint, step.state) for constraint in self.model.constraints())
+        return all(self._evaluate(constraint, step.state) for constraint in self.model._meta.constraints())
 
     def _evaluate(self, condition: Callable[..., bool], *states: State) -> bool | None:
         """Evaluate a property or constraint in CPython. Return None for a runtime error."""
         try:
-            return condition_holds(condition, *map(self.model.at, states))
+            return condition_holds(condition, *map(self.model._interpreter.at, states))
         except ConditionError:
             # The unreduced search reports the error.
             self._may_differ = True

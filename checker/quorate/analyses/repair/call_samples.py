@@ -44,14 +44,14 @@ class CallSampler:
 
     def __init__(self, model: Model, methods: Mapping[str, EditableMethod]) -> None:
         self.model = model
-        self.actions = {action.name: action for action in model.actions if action.kind != "init"}
+        self.actions = {action.name: action for action in model._meta.actions if action.kind != "init"}
         self.samples: CallLog = {}
         self._good_count = 0
         self._good_step: int | None = None
         # Helpers are wrapped to record their own calls; `_run_step` records the actions.
         unwrapped = {*self.actions, *_split_into_steps(type(model), methods)}
         helpers = {name: self._wrap(method.source.code) for name, method in methods.items() if name not in unwrapped}
-        self.instrumented = derive_model(type(model), helpers)(**model.parameters_in_use)
+        self.instrumented = derive_model(type(model), helpers)(**model._meta.parameters_in_use)
 
     def _wrap(self, function: FunctionType) -> FunctionType:
         parameters = function.__code__.co_varnames[1 : function.__code__.co_argcount]
@@ -80,7 +80,7 @@ class CallSampler:
         self.samples = {}
         for state, name, arguments in steps:
             if name in self.actions:
-                for choice, before in self.model.choices(self.actions[name], state):
+                for choice, before in self.model._interpreter.choices(self.actions[name], state):
                     if choice == arguments:
                         self._run_step(self.actions[name], arguments, before)
                         break
@@ -94,16 +94,16 @@ class CallSampler:
     def sample_good_steps(self, state: State, is_good: Callable[[State], bool]) -> None:
         """Take steps from `state`, and record the method calls of each step whose successor satisfies `is_good`."""
         for action in self.actions.values():
-            for arguments, before in _sample_choices(self.model.choices(action, state)):
-                step = self.model._run_action(action, arguments, before)
+            for arguments, before in _sample_choices(self.model._interpreter.choices(action, state)):
+                step = self.model._interpreter.run_action(action, arguments, before)
                 if step is not None and step.state is not None and is_good(step.state):
                     self._good_step = self._good_count
                     self._good_count += 1
                     self._run_step(action, arguments, before)
 
     def _run_step(self, action: Action, arguments: Mapping[str, Any], before: State) -> None:
-        self._record(action.name, self.instrumented.at(before), arguments)
-        self.instrumented._run_action(action, arguments, before)
+        self._record(action.name, self.instrumented._interpreter.at(before), arguments)
+        self.instrumented._interpreter.run_action(action, arguments, before)
 
     def argument_types(self, name: str) -> dict[str, Type]:
         """Return a method's argument types: as declared for an action, or inferred from the samples for a helper."""

@@ -47,7 +47,7 @@ def find_full_network(site: Site | None, model: Model) -> str:
     if site is None or site.kind != "capacity":
         return ""
     send = re.match(r"\w+\.(\w+)\.send", linecache.getline(site.span.path, site.span.line)[site.span.column :])
-    return send[1] if send and isinstance(model.variables.get(send[1]), NetworkType) else ""
+    return send[1] if send and isinstance(model._meta.variables.get(send[1]), NetworkType) else ""
 
 
 def apply_keywords(declared: Declaration, keywords: str) -> Declaration:

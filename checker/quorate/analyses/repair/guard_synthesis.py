@@ -101,7 +101,9 @@ class GuardSynthesizer:
         """Yield `message not in network` for each `send` to a network that keeps its messages, so that a duplicate
         request is answered only once."""
         persistent = {
-            name for name, kind in self.model.variables.items() if isinstance(kind, NetworkType) and kind.form == "set"
+            name
+            for name, kind in self.model._meta.variables.items()
+            if isinstance(kind, NetworkType) and kind.form == "set"
         }
         for node in method.nodes:
             match node:
@@ -133,7 +135,7 @@ def _evaluate_guard(function: Callable[..., Any], samples: Sequence[CallSample])
 def property_sources(model: Model) -> Iterator[SourceFunction]:
     """Yield the parsed source of each property condition whose source is available."""
     sources = SourceCache()
-    for prop in model.model_properties():
+    for prop in model._meta.model_properties():
         for condition in prop.conditions:
             with suppress(LoadError):
                 yield sources.function(condition)
@@ -182,7 +184,7 @@ def is_condition(node: ast.expr, self_name: str) -> bool:
 def _constructs_record(node: ast.expr, model: Model) -> bool:
     match node:
         case ast.Call(func=ast.Attribute(attr=name)):
-            return name in model.types
+            return name in model._meta.types
     return False
 
 

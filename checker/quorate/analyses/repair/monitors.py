@@ -31,8 +31,8 @@ class Monitor:
     def __init__(self, target: RepairTarget, model: Model, *, liveness: bool = False) -> None:
         self.target, self.observed = target, target.names_used_by_properties
         self.variables = {name for name, kind in user_variables(model).items() if not isinstance(kind, NetworkType)}
-        self.actions = {action.name for action in model.actions}
-        self.handlers = {action.name for action in model.actions if action.kind == "receive"}
+        self.actions = {action.name for action in model._meta.actions}
+        self.handlers = {action.name for action in model._meta.actions if action.kind == "receive"}
         self.functions: dict[str, list[SourceFunction]] = defaultdict(list)
         for _, name, source in find_methods(target.cls, names_used_by_actions(target.cls) - set(target.processes)):
             self.functions[name].append(source)

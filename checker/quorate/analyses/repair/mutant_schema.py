@@ -83,7 +83,7 @@ class MutantSchema:
         self.interrupted = interrupted
         self.model = target.with_edits(always, changes, {SWITCH_VARIABLE: Int(0, MAX_CANDIDATES, init=0)})
         self.build = ModelBuild(self.model, cache_dir)
-        self.properties = self.model.model_properties()
+        self.properties = self.model._meta.model_properties()
         self.safety = non_temporal_properties(self.properties)
         self.temporal = tuple(prop for prop in self.properties if prop.is_temporal)
         self.kernel = self.build.cached(kernel_for_build, self.properties)
@@ -244,7 +244,7 @@ class MutantSchema:
         return undecided
 
     def _pack_lasso(self, trace: Trace, search: BreadthFirstSearch, number: int, name: str) -> PackedTrace:
-        native = [self.model.state_from_data(step.state) for step in trace.steps]
+        native = [self.model._interpreter.state_from_data(step.state) for step in trace.steps]
         path = [state for state, _ in groupby(map(self.kernel.codec.encode, native))]
         actions = [search.expander.action_between(old, new) for old, new in pairwise(path)]
         states = tuple(self.add_to_switch(state, -number) for state in path)

@@ -37,7 +37,7 @@ def _message_fields(model: Model, domain: ast.expr) -> Iterator[tuple[str, Type]
     """Yield the name and type of each message field if `domain` has the form `network.of(Kind)`."""
     match domain:
         case ast.Call(func=ast.Attribute(attr="of"), args=[ast.Attribute(attr=name)]):
-            kind = model.types.get(name)
+            kind = model._meta.types.get(name)
             if isinstance(kind, RecordType):
                 yield from kind.fields.items()
 

@@ -122,15 +122,19 @@ class RepairCostModel:
     def __init__(self, target: RepairTarget, model: Model) -> None:
         self.methods, self.variables = target.source_methods, user_variables(model)
         self.property_helpers = target.property_helpers
-        networks = [kind for kind in model.variables.values() if isinstance(kind, NetworkType) and kind.form != "set"]
+        networks = [
+            kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType) and kind.form != "set"
+        ]
         consumed = {message for network in networks for message in network.messages}
         self.read_names = {name for method in self.methods.values() for name in method.read_names}
-        self.actions = {action.name for action in model.actions}
-        self.consumers = {a.name for a in model.actions if a.message and consumed & {*a.message.options}}
+        self.actions = {action.name for action in model._meta.actions}
+        self.consumers = {a.name for a in model._meta.actions if a.message and consumed & {*a.message.options}}
         sources = [*(method.source for method in self.methods.values()), *property_sources(model)]
         self.literals = {pair for source in sources for pair in _literal_pairs(source.tree)}
         # The initial value of a variable that a property reads is a natural literal, as in `payments == 0`.
-        observed = ((name, target.cls.lookup(name)) for name in target.names_used_by_properties & set(self.variables))
+        observed = (
+            (name, target.cls._meta.lookup(name)) for name in target.names_used_by_properties & set(self.variables)
+        )
         self.literals |= {(name, var.init) for name, var in observed if type(var.init) is int}
         self.clocks = {name for name in set(self.variables) - target.names_used_by_properties if self._is_counter(name)}
         single_use = {name for name in self.clocks if len(self._methods_using(name)) == 1}

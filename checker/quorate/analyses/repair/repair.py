@@ -92,7 +92,7 @@ def mend(
     if "fault_actions" in vars(type(original)):
         hint = "pass the original model and the faults separately: mend(Model, faults={'crash': 1})"
         raise UsageError("mend cannot edit the result of with_faults(), which has no source file", hint=hint)
-    target = RepairTarget(type(original), original.parameters_in_use, faults or {})
+    target = RepairTarget(type(original), original._meta.parameters_in_use, faults or {})
     cache = cache_dir or default_cache_dir()
     clock = _SearchClock(max_time, interrupted)
     with MutantSchema(target, [], cache, interrupted) as base:
@@ -103,7 +103,7 @@ def mend(
             first = CandidateResult(unknown=clock.reason)
         if first.failure is None:
             if first.unknown is not None:
-                return MendResult(target.cls.__name__, base.model.parameter_values, "", (), 0, first.unknown)
+                return MendResult(target.cls.__name__, base.model._meta.parameter_values, "", (), 0, first.unknown)
             hint = "run mend on a model whose check fails"
             raise UsageError(f"there is nothing to repair: {target.cls.__name__} has no counterexample", hint=hint)
         if net := find_full_network(first.failure.site, base.model):
@@ -126,7 +126,7 @@ def mend(
             except KeyboardInterrupt:
                 stopped = clock.reason
             if changes := _verify_transaction_repairs(verifier, found):
-                header = type(base.model).__name__, base.model.parameter_values, first.failure.violated
+                header = type(base.model).__name__, base.model._meta.parameter_values, first.failure.violated
                 return MendResult(*header, changes, tried, stopped, rejected=tuple((+verifier.rejected).items()))
             clock.has_candidates = False
         return _RepairSearch(verifier, base, first.failure, clock, tried).run()
@@ -213,7 +213,7 @@ class _RepairSearch:
         model = self.base.model
         return MendResult(
             type(model).__name__,
-            model.parameter_values,
+            model._meta.parameter_values,
             self.failures[0].violated,
             changes,
             self.tried,
@@ -225,7 +225,7 @@ class _RepairSearch:
     # -- counterexamples and good behavior
 
     def _decode(self, packed: PackedWords) -> State:
-        return self.base.kernel.codec.decode(packed, self.base.model.variables)
+        return self.base.kernel.codec.decode(packed, self.base.model._meta.variables)
 
     def _add_counterexample(self, failure: PackedTrace) -> None:
         """Record a counterexample. If the unedited model can replay it, also sample the method calls that it makes.
@@ -248,7 +248,9 @@ class _RepairSearch:
             yield None if taken is None else (old, taken.action, taken.arguments)
         if len(failure.actions) == len(states):
             name = names[failure.actions[-1]]
-            last = next((step for step in model.transitions(states[-1], only=name) if step.fault is not None), None)
+            last = next(
+                (step for step in model._interpreter.transitions(states[-1], only=name) if step.fault is not None), None
+            )
             yield None if last is None else (states[-1], name, last.arguments)
 
     def _sample_good_behavior(self, good: BreadthFirstSearch) -> None:

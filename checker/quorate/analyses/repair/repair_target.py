@@ -57,7 +57,7 @@ class RepairTarget:
 
     def edit_member(self, name: str, edits: SwitchedEdits) -> Any:
         """Return the edited version of a variable, helper, action or process, including any change of fairness."""
-        declared = self.cls.lookup(name)
+        declared = self.cls._meta.lookup(name)
         if isinstance(declared, Declaration) and name not in self.processes:
             return apply_keywords(declared, edits[0][1].code)
         function = build_edited_function(self.source_methods[name], edits)
@@ -70,12 +70,14 @@ class RepairTarget:
     def names_used_by_properties(self) -> frozenset[str]:
         """The model attributes that the properties use, directly or through helper methods."""
         names = set[str]()
-        todo = [name for prop in self.cls.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)]
+        todo = [
+            name for prop in self.cls._meta.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)
+        ]
         while todo:
             name = todo.pop()
             if name not in names:
                 names.add(name)
-                helper = self.cls.lookup(name)
+                helper = self.cls._meta.lookup(name)
                 if isinstance(helper, FunctionType):
                     todo += _attrs_read(helper, 1)
         return frozenset(names)
@@ -84,7 +86,7 @@ class RepairTarget:
     def property_helpers(self) -> frozenset[str]:
         """The helper methods that are called by properties but by no action."""
         names = self.names_used_by_properties - names_used_by_actions(self.cls)
-        return frozenset(name for name in names if isinstance(self.cls.lookup(name), FunctionType))
+        return frozenset(name for name in names if isinstance(self.cls._meta.lookup(name), FunctionType))
 
     @functools.cached_property
     def sources(self) -> dict[str, EditableMethod | VariableSource]:
@@ -120,7 +122,7 @@ class RepairTarget:
             if not is_overridden and isinstance(vars(owner)[name], ActionDeclaration | FunctionType):
                 methods[name] = EditableMethod(owner, source)
         for name, process in self.processes.items():
-            methods |= {step.name: step for step in editable_steps(self.cls, self.cls.lookup(name), process)}
+            methods |= {step.name: step for step in editable_steps(self.cls, self.cls._meta.lookup(name), process)}
         return methods
 
 

@@ -87,7 +87,7 @@ def user_variables(model: Model) -> dict[str, Type]:
     injected = {name for owner in user_classes(type(model)) if "fault_actions" in vars(owner) for name in vars(owner)}
     return {
         name: kind
-        for name, kind in model.variables.items()
+        for name, kind in model._meta.variables.items()
         if name not in {*injected, SWITCH_VARIABLE} and not name.startswith(VERSION_COUNTER_PREFIX)
     }
 
@@ -101,11 +101,11 @@ class TermEnumerator:
         self.enum_names = self._find_enum_names(namespace)
         self.node_names: dict[Type, str] = {
             kind: name
-            for name, kind in model.types.items()
-            if isinstance(kind, NodeType) and name not in model.variables
+            for name, kind in model._meta.types.items()
+            if isinstance(kind, NodeType) and name not in model._meta.variables
         }
         declared = dict.fromkeys(name for owner in user_classes(type(model)) for name in vars(owner))
-        expressions = [name for name in declared if isinstance(model.lookup(name), Expression)]
+        expressions = [name for name in declared if isinstance(model._meta.lookup(name), Expression)]
         self.constants = [name for name in expressions if type(getattr(model, name)) is int]
         self.arguments = [term for term in self._argument_terms(scope) if not _is_constant(term.type)]
         self.state = [term for term in self._state_terms() if not _is_constant(term.type)]

@@ -61,8 +61,8 @@ class Verifier:
         self.target, self.cache_dir, self.limit = target, cache_dir, limit
         self.rejected = Counter[Rejection]()
         self._results: dict[tuple[RepairTarget, str, tuple[Edit, ...]], CandidateResult] = {}
-        declared = model.parameters()
-        self.larger = increment_parameters(declared, model.parameter_values)
+        declared = model._meta.parameters()
+        self.larger = increment_parameters(declared, model._meta.parameter_values)
         self.bounds = [name for name in self.larger if declared[name].is_bound]
 
     def for_text(self, repair: Mend) -> Verifier:

@@ -87,7 +87,7 @@ class GraphAnnotations:
             names.append(name)
 
     def _state_indices(self, trace: Trace, model: Model) -> list[int]:
-        return [self.space.ids[model.state_from_data(step.state)] for step in trace.steps]
+        return [self.space.ids[model._interpreter.state_from_data(step.state)] for step in trace.steps]
 
     def _step_indices(self, trace: Trace, numbers: list[int]) -> list[int]:
         return [

@@ -38,7 +38,7 @@ def find_inevitable_step(model: Model, trace: Trace, max_states: int, interrupte
     The steps of `trace` must be steps of `model`. At most `max_states` states are expanded.
     """
     search = _AvoidanceSearch(model, trace, max_states, interrupted)
-    path = [model.state_from_data(step.state) for step in trace.steps]
+    path = [model._interpreter.state_from_data(step.state) for step in trace.steps]
     try:
         end = search.first_violation(path)
         if end is None:
@@ -63,7 +63,7 @@ class _AvoidanceSearch:
 
     def __init__(self, model: Model, trace: Trace, max_states: int, interrupted: Callable[[], bool]) -> None:
         self.model, self.max_states, self.interrupted = model, max_states, interrupted
-        declared = {(prop.kind, prop.name): prop for prop in model.model_properties()}
+        declared = {(prop.kind, prop.name): prop for prop in model._meta.model_properties()}
         self.invariant = declared.get(("invariant", trace.property or "")) if trace.kind == "invariant" else None
         is_step = trace.kind == "step_invariant"
         self.step_invariant = declared.get(("step_invariant", trace.property or "")) if is_step else None
@@ -108,7 +108,7 @@ class _AvoidanceSearch:
         if self.remaining <= 0:
             raise _InevitabilityUndecidedError(self.unknown or f"the search exceeds {self.max_states:,} states")
         self.remaining -= 1
-        steps = list(self.model.transitions(state))
+        steps = list(self.model._interpreter.transitions(state))
         targets = dict.fromkeys(target for step in steps if (target := self._target(step)) is not None)
         safe = [target for target in targets if not (self._step_violates(state, target) or self._violates(target))]
         return safe if steps else None
@@ -123,17 +123,19 @@ class _AvoidanceSearch:
 
     def _violates(self, state: State) -> bool:
         if self.is_deadlock:
-            is_stuck = next(self.model.transitions(state), None) is None and not self._is_terminated(state)
-            return is_stuck or bool(explain_lock_cycle(self.model.at(state)))
-        return self.invariant is not None and not condition_holds(self.invariant, self.model.at(state))
+            is_stuck = next(self.model._interpreter.transitions(state), None) is None and not self._is_terminated(state)
+            return is_stuck or bool(explain_lock_cycle(self.model._interpreter.at(state)))
+        return self.invariant is not None and not condition_holds(self.invariant, self.model._interpreter.at(state))
 
     def _step_violates(self, source: State, target: State) -> bool:
         if self.step_invariant is None:
             return False
-        return not condition_holds(self.step_invariant, self.model.at(source), self.model.at(target))
+        return not condition_holds(
+            self.step_invariant, self.model._interpreter.at(source), self.model._interpreter.at(target)
+        )
 
     def _is_terminated(self, state: State) -> bool:
         """Return True if the model has processes and all of them are done, which is not a deadlock."""
-        values = [state[name] for name, kind in self.model.variables.items() if is_program_counter(kind)]
+        values = [state[name] for name, kind in self.model._meta.variables.items() if is_program_counter(kind)]
         counters = [pc for value in values for pc in (value.values() if isinstance(value, MapValue) else [value])]
         return bool(values) and all(pc == DONE for pc in counters)

@@ -67,7 +67,7 @@ def state_graph(
     nodes, edges = build_grouped_graph(annotations, keys) if keys else build_ungrouped_graph(annotations)
     return StateGraph(
         model=type(model).__name__,
-        parameters=model.parameter_values,
+        parameters=model._meta.parameter_values,
         nodes=nodes,
         edges=_label_edges(model, edges),
         group_by=tuple(group_by),
@@ -104,7 +104,7 @@ def _label_edges(model: Model, edges: tuple[StateEdge, ...]) -> tuple[StateEdge,
 
 
 def _explore_around(search: InterpretedSearch, trace: Trace, radius: int) -> GraphAnnotations:
-    path = [search.model.state_from_data(step.state) for step in trace.steps]
+    path = [search.model._interpreter.state_from_data(step.state) for step in trace.steps]
     annotations = GraphAnnotations(search.explore_neighborhood(path, radius))
     annotations.mark_trace(trace, search.model)
     return annotations
@@ -112,7 +112,7 @@ def _explore_around(search: InterpretedSearch, trace: Trace, radius: int) -> Gra
 
 def _find_lassos(build: ModelBuild, interrupted: Callable[[], bool]) -> tuple[list[Trace], tuple[str, ...]]:
     """Return the counterexamples to the temporal properties, and a note on any that remain undecided."""
-    names = [prop.name for prop in build.model.model_properties() if prop.is_temporal]
+    names = [prop.name for prop in build.model._meta.model_properties() if prop.is_temporal]
     if not names:
         return [], ()
     # Import lazily, because only models with temporal properties need the compiled engines.

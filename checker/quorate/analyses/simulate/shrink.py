@@ -78,7 +78,7 @@ class _StepRemover:
 
     def shrink(self) -> WalkFailure:
         packed = [*self.failure.path, *([self.failure.violation.successor] if self.failure.violation.successor else [])]
-        states = [self.kernel.codec.decode(words, self.model.variables) for words in packed]
+        states = [self.kernel.codec.decode(words, self.model._meta.variables) for words in packed]
         steps = list(self._recover_transitions(packed, states))
         index = len(steps) - 1
         while index >= 0 and self.budget > 0:
@@ -122,7 +122,7 @@ class _StepRemover:
 
     def _is_violated(self, old: State, new: State) -> bool:
         views = (old, new) if self.prop.kind == "step_invariant" else (new,)
-        return not condition_holds(self.prop, *map(self.model.at, views))
+        return not condition_holds(self.prop, *map(self.model._interpreter.at, views))
 
     def _pack_failure(self, state: State, steps: Sequence[Transition]) -> WalkFailure:
         path = [self.kernel.codec.encode(s) for s in (state, *(step.state for step in steps)) if s is not None]

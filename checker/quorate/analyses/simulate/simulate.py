@@ -77,7 +77,9 @@ def simulate(
         max_time = DEFAULT_SECONDS
     limits = Limits(max_time=max_time)
     chosen = select_properties(model, properties, temporal=False)
-    skipped = [prop for prop in model.model_properties() if prop.is_temporal] if chosen and properties is None else []
+    skipped = (
+        [prop for prop in model._meta.model_properties() if prop.is_temporal] if chosen and properties is None else []
+    )
     scenario = None if along is None else ScenarioRestriction(model, along, at_end=chosen)
     if scenario is not None:
         build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
@@ -132,7 +134,7 @@ def simulate(
 
 def _sample_initial_transitions(model: Model, seed: int) -> Iterable[Transition] | None:
     """Return a random sample of the initial transitions, or None if there are few enough to enumerate."""
-    inits = [action.arguments.values() for action in model.actions if action.kind == "init"]
+    inits = [action.arguments.values() for action in model._meta.actions if action.kind == "init"]
     if sum(math.prod(kind.cardinality for kind in kinds) for kinds in inits) <= MAX_INITIAL_STATES:
         return None
-    return islice(model.initial_transitions(random.Random(seed)), MAX_INITIAL_STATES)
+    return islice(model._interpreter.initial_transitions(random.Random(seed)), MAX_INITIAL_STATES)

@@ -90,7 +90,7 @@ def _blocked_attempt(
     """Return a disabled action call that matches `step` in the state where the sequence got stuck, or None."""
     state = next(iter_initial_states(model), None)
     if witnesses:
-        state = model.state_from_data(scenario.strip_trace(witnesses[-1]).steps[-1].state)
+        state = model._interpreter.state_from_data(scenario.strip_trace(witnesses[-1]).steps[-1].state)
     if state is None:
         raise NothingCheckedError(f"{type(model).__name__} has no initial state")
     try:

@@ -81,7 +81,7 @@ class BodyLowerer(StatementLowerer):
         """Lower an action. For a receive action, `network` is the variable index and `message` the type received."""
         scope, function = self.scope, self.scope.function
         parameters = function.parameters
-        error = signature_error(action, function, self.model.types)
+        error = signature_error(action, function, self.model._meta.types)
         if error is not None:
             min_parameters = 1 if action.message is None else 2
             if error.diagnostic.code != "Q601" or len(parameters) < min_parameters:
@@ -134,7 +134,9 @@ class BodyLowerer(StatementLowerer):
     def state_collection_domain(self, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
         """Return the domain of the distinct elements of a collection in the state."""
         arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
-        value: ir.Expr = ir.Variable(self.model.variables[contents.name], self.shared.variables.index(contents.name))
+        value: ir.Expr = ir.Variable(
+            self.model._meta.variables[contents.name], self.shared.variables.index(contents.name)
+        )
         for key in contents.keys:
             assert isinstance(value.type, MapType)
             value = ir.Index(value.type.value_type, value, arguments[key], self.new_site("key", None, is_written=False))
@@ -161,7 +163,7 @@ class BodyLowerer(StatementLowerer):
     ) -> ir.Elements:
         if network is None or message is None:
             raise self.error("Q603", f"no network carries {declared.describe()}", None, "list it in Network(...)")
-        kind = list(self.model.variables.values())[network]
+        kind = list(self.model._meta.variables.values())[network]
         assert isinstance(kind, NetworkType)
         return ir.Elements(message, ir.Variable(kind.contents, network), kind.messages.index(message))
 
@@ -212,5 +214,5 @@ class BodyLowerer(StatementLowerer):
 def stored_variable_types(model: Model) -> tuple[tuple[str, Type], ...]:
     """Return the name and stored type of each state variable. A network's is its collection of messages."""
     return tuple(
-        (name, kind.contents if isinstance(kind, NetworkType) else kind) for name, kind in model.variables.items()
+        (name, kind.contents if isinstance(kind, NetworkType) else kind) for name, kind in model._meta.variables.items()
     )

@@ -95,7 +95,7 @@ class CallLowerer(AggregateLowerer):
         step = self.resolve_callee(step_call) if isinstance(node.args[0], ast.Attribute) else None
         if not isinstance(step, Method) or step.owner is None:
             raise self.error("Q616", f"{ast.unparse(node.args[0])} is not an action", node.args[0], hint)
-        action = {id(action.body): action for action in self.model.actions}.get(id(step.function))
+        action = {id(action.body): action for action in self.model._meta.actions}.get(id(step.function))
         kinds = {} if action is None else action.arg_types
         positional = dict(zip(action.arg_names if action else (), step_call.args, strict=False))
         for name, argument in (positional | {str(kw.arg): kw.value for kw in step_call.keywords}).items():

@@ -515,7 +515,7 @@ class ExpressionLowerer(NameLowerer):
         """Return the declared type if `value` is a network variable, or else None."""
         if not isinstance(value, ir.Variable):
             return None
-        kind = self.model.variables[self.shared.variables[value.index]]
+        kind = self.model._meta.variables[self.shared.variables[value.index]]
         return kind if isinstance(kind, NetworkType) else None
 
     def is_fifo_network(self, value: ir.Expr) -> bool:

@@ -89,7 +89,7 @@ class NameLowerer(UnionLowerer):
 
     def lower_parameter(self, declared: int | Expression) -> Lowered:
         """Evaluate an expression over model parameters to an IR constant, which also records the expression."""
-        value = evaluate_constant(declared, self.model.parameters_in_use)
+        value = evaluate_constant(declared, self.model._meta.parameters_in_use)
         constant = self.to_constant(value)
         resolver = self.model._resolver
         try:
@@ -139,7 +139,7 @@ class NameLowerer(UnionLowerer):
                 return StaticValue(namespace[node.id])
         if node.id in scope.function.bound_names:
             raise self.error("Q202", f"{node.id} may be unassigned here", node, "assign to it on every path")
-        if type(self.model).lookup(node.id) is not None:
+        if type(self.model)._meta.lookup(node.id) is not None:
             model = next((name for name, binding in scope.names.items() if isinstance(binding, ModelRef)), "self")
             fix = f"did you mean {model}.{node.id}?"
             raise self.error("Q208", f"{node.id} is an attribute of the model, not a local or global name", node, fix)
@@ -209,20 +209,24 @@ class NameLowerer(UnionLowerer):
         name, model = node.attr, self.model
         if model._has_history:
             self.check_history_access(name, node)
-        if name in model.variables:
-            kind = model.variables[name]
+        if name in model._meta.variables:
+            kind = model._meta.variables[name]
             # A network lowers to its contents. Callers recover the network type from the variable index.
             inner = kind.contents if isinstance(kind, NetworkType) else kind
             return ir.Variable(inner, self.shared.variables.index(name), state)
-        if name in model.types:
-            kind = model.types[name]
+        if name in model._meta.types:
+            kind = model._meta.types[name]
             return ir.Const(kind, 0) if isinstance(kind, NodeType) and kind.is_party else StaticValue(kind)
-        declared = type(model).lookup(name)
+        declared = type(model)._meta.lookup(name)
         if isinstance(declared, Expression):
             return self.lower_parameter(declared)
         if declared is None:
             is_store = isinstance(node.ctx, ast.Store)
-            names = model.variables if is_store else [*model.types, *model.parameters_in_use, *vars(type(model))]
+            names = (
+                model._meta.variables
+                if is_store
+                else [*model._meta.types, *model._meta.parameters_in_use, *vars(type(model))]
+            )
             hint = did_you_mean(name, names) or f"declare it in the class body, as in {name} = Int(0, 3, init=0)"
             if name.startswith("__"):
                 hint = "use one leading underscore: Python mangles names that start with two"
@@ -235,10 +239,10 @@ class NameLowerer(UnionLowerer):
 
     def check_history_access(self, name: str, node: ast.AST | None) -> None:
         """Reject a history variable outside lemmas and history updates."""
-        declared = type(self.model).lookup(name)
+        declared = type(self.model)._meta.lookup(name)
         if not isinstance(declared, Declaration) or not declared._is_history:
             return
-        if (self.sees_history or self.model._watches_lemma) and name in self.model.variables:
+        if (self.sees_history or self.model._watches_lemma) and name in self.model._meta.variables:
             return
         message = f"{name} is a history variable, but {self.call_stack[0].__name__} depends on it here"
         hint = (

@@ -71,7 +71,7 @@ class SharedScope:
 
     @property
     def variables(self) -> list[str]:
-        return list(self.model.variables)
+        return list(self.model._meta.variables)
 
 
 class Lowerer:

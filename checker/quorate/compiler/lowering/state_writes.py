@@ -41,7 +41,7 @@ class WriteLowerer(VersionLowerer):
             raise self.error("Q504", "the state cannot be changed here", node, advice)
         match node:
             case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), ModelRef):
-                if attribute not in self.model.variables:
+                if attribute not in self.model._meta.variables:
                     self.lower(node)  # Raises a more specific error if the attribute does not exist.
                     raise self.not_a_variable_error(attribute, node)
                 idx = self.shared.variables.index(attribute)
@@ -80,15 +80,15 @@ class WriteLowerer(VersionLowerer):
 
     def not_a_variable_error(self, name: str, node: ast.AST) -> CompileError:
         """Return the compile error for writing to a model attribute that is not a state variable."""
-        if name in self.model.parameters():
+        if name in self.model._meta.parameters():
             hint = "make it a state variable: declare it as Int(lo, hi, init=...)"
             return self.error("Q501", f"{name} is a parameter and cannot be assigned", node, hint)
-        if name in self.model.types:
+        if name in self.model._meta.types:
             message = f"{name} is a type, not a state variable"
             return self.error("Q502", message, node, f"give it init=... to make {name} a state variable")
-        declared = type(self.model).lookup(name)
+        declared = type(self.model)._meta.lookup(name)
         is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
-        suggestion = did_you_mean(name, self.model.variables) if is_method else None
+        suggestion = did_you_mean(name, self.model._meta.variables) if is_method else None
         hint = suggestion or f"declare it as one: {name} = {suggest_declaration(declared)}"
         return self.error("Q502", f"{name} is not a state variable", node, hint)
 

@@ -49,7 +49,7 @@ class VersionLowerer(FunctionLowerer):
         match node:
             case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "new"), [], []):
                 if isinstance(self.scope.names.get(owner), ModelRef):
-                    kind = self.model.types.get(name)
+                    kind = self.model._meta.types.get(name)
                     return kind if isinstance(kind, VersionType) and kind.base_version_type == kind else None
         return None
 
@@ -73,7 +73,7 @@ class VersionLowerer(FunctionLowerer):
     def version_counter(self, kind: VersionType) -> ir.Variable:
         """Return the state variable that counts the allocated versions of a type."""
         name = version_counter_name(kind)
-        return ir.Variable(self.model.variables[name], self.shared.variables.index(name))
+        return ir.Variable(self.model._meta.variables[name], self.shared.variables.index(name))
 
     def version_guards(self, choices: list[ir.Choice]) -> Iterator[ir.Guard]:
         """Yield guards that restrict the versions in an action's arguments to those in use: the ranks below the

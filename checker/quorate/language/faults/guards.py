@@ -18,7 +18,7 @@ ENDPOINTS = ("src", "dst")
 
 def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tuple[str, ...]) -> NodeType:
     """Return the node type that can crash or be partitioned: the one requested, or else the only eligible one."""
-    declared = {str(kind.name): kind for kind in node_types(example.types.values())}
+    declared = {str(kind.name): kind for kind in node_types(example._meta.types.values())}
     types = {name: kind for name, kind in declared.items() if not kind.is_party}
     if not {"crash", "partition"} & set(budgets):
         return next(iter(types.values()), NodeType(1))
@@ -39,7 +39,7 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
         problem = f"is ambiguous: it could affect {alternatives}" if candidates else "needs a node type"
         hint = f"write {fault}({candidates[0]})={budgets[fault]}" if candidates else "declare one: Server = Node(2)"
         raise UsageError(f"a {fault} in {type(example).__name__} {problem}", hint=hint)
-    if candidates[0] not in example.types:
+    if candidates[0] not in example._meta.types:
         message = f"the failing node type of {type(example).__name__} is not named in its class body"
         raise UsageError(message, hint="declare it there: Server = Node(2)")
     _reject_redeclared(example, types[candidates[0]])
@@ -48,7 +48,10 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
 
 def _reject_redeclared(example: Model, failing: NodeType) -> None:
     """Raise UsageError if inherited variables or actions use another node type with the name of the failing one."""
-    kinds = [*example.variables.values(), *(kind for action in example.actions for kind in action.arg_types.values())]
+    kinds = [
+        *example._meta.variables.values(),
+        *(kind for action in example._meta.actions for kind in action.arg_types.values()),
+    ]
     for kind in kinds:  # the list grows
         kinds += kind.parts
     if any(isinstance(kind, NodeType) and kind.name == failing.name and kind != failing for kind in kinds):
@@ -73,8 +76,8 @@ def _crashable_node_types(example: Model, types: Mapping[str, NodeType]) -> list
     process_types = [resolver.type(kind) for process in processes for kind in process.arguments.values()]
     if process_types:
         return [name for name, kind in types.items() if kind in process_types]
-    stateful = {kind.key_type for kind in example.variables.values() if isinstance(kind, MapType)}
-    actors = {actor for action in example.actions if (actor := actor_type(action)) is not None}
+    stateful = {kind.key_type for kind in example._meta.variables.values() if isinstance(kind, MapType)}
+    actors = {actor for action in example._meta.actions if (actor := actor_type(action)) is not None}
     active = [name for name, kind in types.items() if kind in actors]
     return [name for name in active if types[name] in stateful] or active or list(types)
 
@@ -92,8 +95,8 @@ class FaultGuards:
 
     def __init__(self, example: Model, node_type: NodeType, faults: Collection[str]) -> None:
         self.node_type, self.faults = node_type, faults
-        self.has_network = any(isinstance(kind, NetworkType) for kind in example.variables.values())
-        self.party_count = sum(kind.is_party for kind in node_types(example.types.values()))
+        self.has_network = any(isinstance(kind, NetworkType) for kind in example._meta.variables.values())
+        self.party_count = sum(kind.is_party for kind in node_types(example._meta.types.values()))
 
     def for_action(self, action: Action, message: str | None = None) -> list[ast.stmt]:
         """Return the guard of an action. `message` overrides the parameter name of the received message."""

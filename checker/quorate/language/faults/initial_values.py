@@ -133,7 +133,7 @@ class InitialValueWriter:
     def _declaration_of(self, kind: Type) -> Any:
         """Return the class attribute that names a type; None if there is none."""
         name = kind.name
-        return None if name is None or name in self.example.variables else type(self.example).lookup(name)
+        return None if name is None or name in self.example._meta.variables else type(self.example)._meta.lookup(name)
 
 
 def _has_parameters(init: Any) -> bool:

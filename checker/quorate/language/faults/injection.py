@@ -115,7 +115,7 @@ class _FaultInjector:
         return result
 
     def _guard_actions(self) -> None:
-        actions = [action for action in self.example.actions if action.kind != "init"]
+        actions = [action for action in self.example._meta.actions if action.kind != "init"]
         guards, uses = {action.name: self.guards.for_action(action) for action in actions}, self.subclass.uses
         if TICK in guards:
             guards[TICK] += self.timers.tick_assertions
@@ -139,7 +139,7 @@ class _FaultInjector:
 
     def _reserve_name(self, name: str) -> None:
         """Reserve an attribute name in the generated subclass. Raise UsageError if it is already in use."""
-        if self.base.lookup(name) is not None:
+        if self.base._meta.lookup(name) is not None:
             message = f"{self.base.__name__} declares {name}, a name that fault injection needs"
             raise UsageError(message, hint="rename it in the model")
         if name in self.reserved:
@@ -176,14 +176,16 @@ class _FaultInjector:
         node, client = str(self.node_type.name), self._client_expr()
         self._declare_budget("crash", "crashed")
         self._declare("down", templates.declare_node_set.expression(NODE=node))
-        maps = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, MapType)}
+        maps = {name: kind for name, kind in self.example._meta.variables.items() if isinstance(kind, MapType)}
         keys = {name: load("i") for name, kind in maps.items() if kind.key_type == self.node_type}
         if client is not None:
             # Clients of several types are numbered, and an unrelated map may happen to have the same key range.
-            clients = self.base.lookup("_Client")
-            keys |= {name: client for name in maps if getattr(self.base.lookup(name), "key_type", None) is clients}
+            clients = self.base._meta.lookup("_Client")
+            keys |= {
+                name: client for name in maps if getattr(self.base._meta.lookup(name), "key_type", None) is clients
+            }
         resets = [statement for name, key in keys.items() for statement in self._emit_reset(name, maps[name], key)]
-        abort = "_end_session" if callable(self.base.lookup("_end_session")) else "_rollback"
+        abort = "_end_session" if callable(self.base._meta.lookup("_end_session")) else "_rollback"
         rollback = [] if client is None else templates.rollback.statements(CLIENT=client, ABORT=abort)
         self._add_actions(templates.crash.statements(NODE=node, ROLLBACK=rollback, RESETS=resets))
         self.subclass.rewrites.append(_StaleResetCheck(self.base, tuple(keys)))
@@ -227,7 +229,7 @@ class _FaultInjector:
     def _affected_networks(self, fault: str) -> Iterator[tuple[str, NetworkType, set[str]]]:
         """Yield each network that can lose or duplicate messages at some parameter values, with the forms (bag or fifo)
         in which it can."""
-        networks = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, NetworkType)}
+        networks = {name: kind for name, kind in self.example._meta.variables.items() if isinstance(kind, NetworkType)}
         forms = {name: _possible_network_forms(self.example._declared[name]) - {"set"} for name in networks}
         affected = [message for name, kind in networks.items() if forms[name] for message in kind.messages]
         # Duplication would also copy a message from a set network into the other network.
@@ -259,7 +261,7 @@ class _FaultInjector:
                     NAME=f"duplicate_{message.lower()}", MESSAGE=message, NETWORK=name, CAPACITY=capacity
                 )
                 needs |= dict.fromkeys(self._add_actions(duplicate, "duplication"), (name, {"bag"}))
-            for action in self.example.actions if "fifo" in forms else ():
+            for action in self.example._meta.actions if "fifo" in forms else ():
                 if action.message is not None and (messages := network.carried_types(action.message)):
                     carried = [str(option.name) for option in action.message.options if option in messages]
                     repeat = self._emit_redelivery(action, carried, name, capacity)
@@ -268,7 +270,7 @@ class _FaultInjector:
 
     def _declare_capacity(self, network: str) -> str:
         """Declare a constant for the capacity of a network, and return its name."""
-        capacity, counts = self.base.lookup(network).capacity, self.base._node_counts()
+        capacity, counts = self.base._meta.lookup(network).capacity, self.base._meta.node_counts()
         if isinstance(capacity, int) and counts:
             capacity = ScaledCapacity(capacity, counts)
         self._declare(f"room_of_{network}", load(self.subclass.module.bind(f"capacity_of_{network}", capacity)))
@@ -278,7 +280,7 @@ class _FaultInjector:
         """Generate an action that passes a queue's first message to the handler `action` and then re-enqueues it."""
         message_param, *arguments = action_parameters(self.base, action)
         m = message_param if "m" in arguments else "m"
-        declared = self.base.lookup(action.name)
+        declared = self.base._meta.lookup(action.name)
         domains = {**declared.arguments, **declared.contents, **declared.drawn}
         bind, other = self.subclass.module.bind, "other" if m == "o" else "o"
         counts = [templates.backlog.expression(NETWORK=network, MESSAGE=name, M=m, OTHER=other) for name in messages]
@@ -324,7 +326,7 @@ class _NetworkFormFilter:
     needs: Mapping[str, tuple[str, set[str]]]
 
     def __call__(self, model: Model, actions: tuple[Action, ...]) -> tuple[Action, ...]:
-        forms = {name: kind.form for name, kind in model.variables.items() if isinstance(kind, NetworkType)}
+        forms = {name: kind.form for name, kind in model._meta.variables.items() if isinstance(kind, NetworkType)}
         if set(forms.values()) == {"set"}:
             raise _inapplicable_fault_error(type(model), self.fault, _SET_NETWORK_REASON)
         excluded = {name for name, (network, allowed) in self.needs.items() if forms.get(network) not in allowed}
@@ -342,7 +344,7 @@ class _StaleResetCheck:
         crash = next((action for action in actions if action.name == "crash"), None)
         if crash is not None and crash.body.__code__.co_filename.startswith("<"):
             for name in self.variables:
-                old, new = self.base.lookup(name), model._declared.get(name)
+                old, new = self.base._meta.lookup(name), model._declared.get(name)
                 if new is None or new.durable != old.durable or (not old.durable and new.init != old.init):
                     message = f"{type(model).__name__} redeclares {name} after its faults were added"
                     raise UsageError(message, hint="apply with_faults to the subclass instead")

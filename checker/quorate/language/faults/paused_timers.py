@@ -28,7 +28,7 @@ class PausedTimers:
         self.model = type(example)
         self.node_type = node_type
         self.depths = timer_variables(self.model)
-        kinds = {name: example.variables[name] for name in self.depths}
+        kinds = {name: example._meta.variables[name] for name in self.depths}
         self.names = tuple(
             name for name, kind in kinds.items() if isinstance(kind, MapType) and kind.key_type == node_type
         )
@@ -66,7 +66,7 @@ class PausedTimers:
 
     def _tick_actor(self) -> str | None:
         """Return the first argument of `tick` if it is a node that can crash. That node takes the step."""
-        for action in self.example.actions:
+        for action in self.example._meta.actions:
             if action.name == TICK and action.message is None and action.arg_names:
                 first = action.arg_names[0]
                 return first if action.arguments.get(first) == self.node_type else None
@@ -79,7 +79,7 @@ class PausedTimers:
         """
         declared = self.example._declared[name]
         message = f"the handwritten {TICK} cannot pause {name} while its node is down"
-        is_action = any(action.name == TICK for action in self.example.actions)
+        is_action = any(action.name == TICK for action in self.example._meta.actions)
         if declared.durable or declared.init is not None or not is_action:
             hint = f"leave {name} to the generated {TICK}; a subclass can extend that by calling super().{TICK}()"
             raise error_at(self.model, "Q019", message, TICK, hint)

@@ -19,7 +19,7 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
 
     Raises ParameterError for an unknown name, suggesting the nearest one, or for an excluded temporal property.
     """
-    declared = {prop.name: prop for prop in model.model_properties()}
+    declared = {prop.name: prop for prop in model._meta.model_properties()}
     if names is None:
         return tuple(declared.values()) if temporal else non_temporal_properties(tuple(declared.values()))
     # The bare name of a property template selects all of its instances, `name(...)`.
@@ -27,7 +27,7 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
     names = [key for name in names for key in expanded.get(name) or [name]]
     for name in names:
         if name not in declared:
-            lemmas = [lemma.name for lemma in model.model_lemmas()]
+            lemmas = [lemma.name for lemma in model._meta.model_lemmas()]
             listing = f"its properties are {', '.join(declared)}" if declared else "it has no properties"
             hint = did_you_mean(name, [*declared, *(lemma for lemma in lemmas if lemma != name)]) or listing
             raise ParameterError(f"{type(model).__name__} has no property {name}", hint=hint)
@@ -40,10 +40,10 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
 def usable_lemmas(model: Model) -> tuple[Property, ...]:
     """Return the lemmas that can be evaluated in `model`: all except those that read history that it omits."""
     if model._keeps_history:
-        return model.model_lemmas()
+        return model._meta.model_lemmas()
     from quorate.language.history.effects import reads_history
 
-    return tuple(lemma for lemma in model.model_lemmas() if not reads_history(type(model), lemma.functions))
+    return tuple(lemma for lemma in model._meta.model_lemmas() if not reads_history(type(model), lemma.functions))
 
 
 def with_selected_lemmas(model: Model, names: Sequence[str] | None) -> Model:
@@ -51,9 +51,9 @@ def with_selected_lemmas(model: Model, names: Sequence[str] | None) -> Model:
 
     Raises ParameterError if history is needed and `names` includes a temporal property.
     """
-    properties = {prop.name: prop for prop in model.model_properties()}
+    properties = {prop.name: prop for prop in model._meta.model_properties()}
     unknown = set(names or ()) - properties.keys()
-    lemmas = tuple(lemma for lemma in model.model_lemmas() if lemma.name in unknown) if unknown else ()
+    lemmas = tuple(lemma for lemma in model._meta.model_lemmas() if lemma.name in unknown) if unknown else ()
     if not lemmas:
         return model
     usable = usable_lemmas(model)
@@ -66,5 +66,5 @@ def with_selected_lemmas(model: Model, names: Sequence[str] | None) -> Model:
                 raise ParameterError(message, hint="check them in separate runs")
         model = with_history(model)
     cls = type(model)
-    members = {"properties": [*cls._property_list("properties"), *lemmas], "_selected_lemmas": lemmas}
-    return derive_model(cls, members)(**model.parameters_in_use)
+    members = {"properties": [*cls._meta.property_list("properties"), *lemmas], "_selected_lemmas": lemmas}
+    return derive_model(cls, members)(**model._meta.parameters_in_use)

@@ -51,14 +51,14 @@ FairnessMap = Mapping[str, FairnessConstraint]
 def declared_fairness(model: Model) -> dict[str, FairnessConstraint]:
     return {
         action.name: FairnessConstraint(action.fair, action.fair_per, action if action.fair_as else None)
-        for action in model.actions
+        for action in model._meta.actions
         if action.kind != "init" and action.fair is not None
     }
 
 
 def fairness_arguments(model: Model) -> dict[str, tuple[str, ...]]:
     """Return, for each action, the arguments that its fairness depends on."""
-    return {action.name: action.fairness_args for action in model.actions if action.fairness_args}
+    return {action.name: action.fairness_args for action in model._meta.actions if action.fairness_args}
 
 
 class FairnessGroups:

@@ -23,7 +23,7 @@ def suggest_fairness_edits(
     transactions: Mapping[str, tuple[str, str]] = getattr(model, "_made_steps", None) or {}
     processes = {name: member for name, member in model._declared.items() if isinstance(member, Process)}
     undecorated = {*transactions, *(step for process in processes.values() for step in process.steps)}
-    undecorated |= {action.name for action in model.actions if is_generated_tick(action)}
+    undecorated |= {action.name for action in model._meta.actions if is_generated_tick(action)}
     entries = getattr(type(model), "fairness", ())
     entries = [item for item in entries if isinstance(item, FairnessSpec)] if isinstance(entries, list | tuple) else []
     listed = {name for entry in entries for name in entry.actions}
@@ -56,7 +56,7 @@ MethodOptions = Mapping[str, Mapping[Strength, FairnessMap]]
 def _method_fairness_options(
     model: Model, processes: Mapping[str, Process], transactions: Mapping[str, tuple[str, str]]
 ) -> MethodOptions:
-    actions = {action.name: action for action in model.actions}
+    actions = {action.name: action for action in model._meta.actions}
     methods: dict[str, dict[Strength, dict[str, FairnessConstraint]]] = {}
     strengths: tuple[Strength, ...] = ("weak", "strong")
     for fair in strengths:

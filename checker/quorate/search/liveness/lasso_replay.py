@@ -43,7 +43,7 @@ class LassoReplay:
     def error_trace(self, path: tuple[int, ...], condition: Callable[..., Any]) -> Trace:
         """Return the trace to a state in which evaluating a condition raises an error."""
         states = self.decode_states(path)
-        fault = find_condition_fault(condition, self.model.at(states[-1]))
+        fault = find_condition_fault(condition, self.model._interpreter.at(states[-1]))
         if fault is None:
             raise self.replay.mismatch(f"{condition.__name__} raises an error in the kernel, but not in Python")
         return self.replay.build_trace("fault", None, states, fault)
@@ -51,11 +51,11 @@ class LassoReplay:
     def unrecoverable_trace(self, prop: Property, path: tuple[int, ...], count: int) -> Trace:
         """Return a trace to a state from which the property's goal is unreachable; there are `count` such states."""
         states = self.decode_states(path)
-        if condition_holds(prop, self.model.at(states[-1])):
+        if condition_holds(prop, self.model._interpreter.at(states[-1])):
             raise self.replay.mismatch(
                 f"{prop.name} is unreachable in the kernel from a state where it holds in Python"
             )
-        reason = explain_property(prop, self.model.at(states[-1])) or Reason(prop.name)
+        reason = explain_property(prop, self.model._interpreter.at(states[-1])) or Reason(prop.name)
         trace = self.replay.build_trace("recoverable", prop.name, states)
         return with_explanation(trace, reason, describe_note(UnrecoverableStates(count)))
 
@@ -69,7 +69,7 @@ class LassoReplay:
             raise self.replay.mismatch(f"a loop is fair in the kernel, but starves {action} in Python")
         run = self.replay.replay_path(states[: loop + 1]).extended(*steps)
         trace = self.replay.participants.trace(prop.kind, prop.name, run, None, verdict.explain(), loop)
-        is_stuck = not steps and not any(True for _ in self.model.transitions(states[-1]))
+        is_stuck = not steps and not any(True for _ in self.model._interpreter.transitions(states[-1]))
         return dataclasses.replace(trace, is_stuck=is_stuck)
 
     def bad_prefix_trace(self, prop: Property, path: tuple[int, ...]) -> Trace:
@@ -105,7 +105,9 @@ class LassoReplay:
         for label, target in loop:
             action, arguments = self.groups.decode_label(label)
             new = self.replay.decode(target)
-            candidates = (step for step in self.model.transitions(states[-1], only=action) if step.state == new)
+            candidates = (
+                step for step in self.model._interpreter.transitions(states[-1], only=action) if step.state == new
+            )
             step = next((step for step in candidates if arguments.items() <= step.arguments.items()), None)
             if step is None or step.state is None:
                 raise self.replay.mismatch("the kernel takes a step in a loop that is not possible in Python")

@@ -204,7 +204,7 @@ class LivenessChecker:
         faults = {name for name, kind in type(self.model).fault_actions.items() if kind not in ("restart", "heal")}
         faults.update(getattr(self.model, "_plan_dependent_steps", ()))
         candidates = tuple(
-            action.name for action in self.model.actions if action.kind != "init" and action.name not in faults
+            action.name for action in self.model._meta.actions if action.kind != "init" and action.name not in faults
         )
         missing = find_missing_fairness(graph.label_ranges, self.system, self.constraints, candidates, oracle)
         if missing is None:

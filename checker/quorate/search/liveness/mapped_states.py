@@ -44,10 +44,10 @@ class StateMapper:
         span: Span | None = None,
     ) -> None:
         """Compile a mapping for source states packed in `layout`. Raises LoadError if it does not compile."""
-        mapped = compile_mapping(model, mapping, target_model.variables, span)
+        mapped = compile_mapping(model, mapping, target_model._meta.variables, span)
         self.system, self.kernel = mapped.system, build_kernel(mapped.system, target.cache_dir, quick=True)
         kinds, bits = dict(self.system.variables), self.kernel.layout.offsets
-        self.inputs = [(kinds[name], layout.offsets[name], bits[name]) for name in model.variables]
+        self.inputs = [(kinds[name], layout.offsets[name], bits[name]) for name in model._meta.variables]
         fields = [(name, kind, target.layout.offsets[name]) for name, kind in target.system.variables]
         self.copied = [
             (kind, layout.offsets[mapped.copied[name]], first) for name, kind, first in fields if name in mapped.copied

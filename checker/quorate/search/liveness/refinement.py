@@ -67,7 +67,7 @@ class RefinementChecker:
         self.bad_initial_state = next((n for n, row in enumerate(starts.tolist()) if tuple(row) not in allowed), None)
         """The first initial state that does not map to an initial state of the abstract model, or None."""
         limits = Limits(None, ONE_STEP_DEPTH, limits.max_time, limits.max_memory)
-        self.search = _SeededSearch(kernel, mapped, len(self.abstract.constraints()), limits)
+        self.search = _SeededSearch(kernel, mapped, len(self.abstract._meta.constraints()), limits)
         self.search.interrupted = graph.search.interrupted
         try:
             self.search.run()
@@ -100,7 +100,7 @@ class RefinementChecker:
         """The bounds and constraints that pruned steps of the abstract model."""
         sites, tally = self.search.kernel.system.sites, self.search.stats
         conditions = [sites[number].span.text() for number, cut in enumerate(tally.cuts) if cut]
-        dropped = zip(self.abstract.constraints(), tally.dropped, strict=False)
+        dropped = zip(self.abstract._meta.constraints(), tally.dropped, strict=False)
         return [*conditions, *(constraint.name for constraint, count in dropped if count)]
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:

@@ -158,7 +158,7 @@ class CheckCommand:
         codes: list[int] = []
         interrupted = False
         for instance in instances:
-            values = [format_value(instance.parameter_values[name]) for name in grid.swept]
+            values = [format_value(instance._meta.parameter_values[name]) for name in grid.swept]
             if interrupted:
                 rows.append((values, "not run"))
                 continue
@@ -168,8 +168,8 @@ class CheckCommand:
             except QuorateError as error:
                 codes.append(error.exit_code)
                 rows.append((values, error.message))
-                data.append({"parameters": instance.parameter_values, **error_to_data(error)})
-                self.outcomes.append(ErroredCheck(type(instance).__name__, instance.parameter_values, error))
+                data.append({"parameters": instance._meta.parameter_values, **error_to_data(error)})
+                self.outcomes.append(ErroredCheck(type(instance).__name__, instance._meta.parameter_values, error))
                 write_error(self.errors, error)
                 continue
             runs.append(run)
@@ -203,7 +203,7 @@ class CheckCommand:
         if failed is not None:
             self.page.blank()
             self.page.line((f"Saved in {self.runner.out_folder()}, one folder per row", DIM))
-            point = {name: failed.instance.parameter_values[name] for name in grid.points[0]}
+            point = {name: failed.instance._meta.parameter_values[name] for name in grid.points[0]}
             self.page.blank()
             write_next_step(self.page, SuggestedCommand("check point", shell_command("check", self.options, point)))
         elif self.options.verbose:
@@ -220,7 +220,7 @@ class CheckCommand:
 
 def _no_property_notes(run: CheckRun) -> list[SuggestInvariant]:
     """Return a note with an example property if the model declares none, unless the check found a violation."""
-    if run.instance.model_properties() or isinstance(run.result.verdict, Violated):
+    if run.instance._meta.model_properties() or isinstance(run.result.verdict, Violated):
         return []
     return [SuggestInvariant(name) for name in declared_variables(run.instance)[:1]]
 

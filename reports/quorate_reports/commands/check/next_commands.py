@@ -108,7 +108,7 @@ def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptio
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:
         return [SuggestedCommand("enlarge", shell_command("check", options, params | dict([raised])))]
-    larger = increment_parameters(model.parameters(), model.parameter_values)
+    larger = increment_parameters(model._meta.parameters(), model._meta.parameter_values)
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)
     if name is None or result.states.distinct > MAX_STATES_TO_ENLARGE:
@@ -140,10 +140,10 @@ def _suggest_disk_search(
 
 def _example_first_step(model: Model) -> str:
     """Format a step that is enabled in the first initial state, in the syntax of `--along`."""
-    states = (init.state for init in model.initial_transitions() if init.state is not None)
-    step = next((step for state in islice(states, 1) for step in model.successors(state)), None)
+    states = (init.state for init in model._interpreter.initial_transitions() if init.state is not None)
+    step = next((step for state in islice(states, 1) for step in model._interpreter.successors(state)), None)
     if step is None:
-        return next(action.name for action in model.actions if action.kind != "init")
+        return next(action.name for action in model._meta.actions if action.kind != "init")
     arguments = ", ".join(show_value(value) for value in step.arguments.values())
     return f"{step.action}({arguments})" if arguments.isalnum() else step.action
 
@@ -186,5 +186,5 @@ class _CheckScopeOptions(_ModelOptions):
 
 def _nondefault_parameters(model: Model) -> dict[str, Any]:
     """Return the parameters that differ from their defaults, including explicitly set node counts."""
-    defaults = {name: constant_to_data(param.default) for name, param in model.parameters().items()}
-    return {name: value for name, value in model.parameter_values.items() if value != defaults.get(name)}
+    defaults = {name: constant_to_data(param.default) for name, param in model._meta.parameters().items()}
+    return {name: value for name, value in model._meta.parameter_values.items() if value != defaults.get(name)}

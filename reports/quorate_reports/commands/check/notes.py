@@ -32,7 +32,7 @@ def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationM
     checked = {item.name for item in result.properties}
     if expected is None or not any(map(expected.matches, checked)) or not _has_passed(result):
         return None
-    at_bug = instance.parameter_values == type(instance)(**expected.found_at).parameter_values
+    at_bug = instance._meta.parameter_values == type(instance)(**expected.found_at)._meta.parameter_values
     return ExpectedViolationMissed(
         result.model, expected.property, None if at_bug else format_parameters(expected.found_at)
     )

@@ -51,7 +51,7 @@ def _liveness_subclass_spec(model: type[Model], spec: str) -> str | None:
 
 def _has_liveness(model: type[Model]) -> bool:
     try:
-        return any(prop.kind in LIVENESS_KINDS for prop in model.model_properties())
+        return any(prop.kind in LIVENESS_KINDS for prop in model._meta.model_properties())
     except LoadError:
         # A load error in another class of the file must not fail this check.
         return False

@@ -83,7 +83,7 @@ class CheckRunner:
             result = self._search(build, keep_going=True)
         seconds = replace(result.seconds, load=self.load_seconds, total=result.seconds.total + self.load_seconds)
         result = replace(result, seconds=seconds)
-        reproduce = shell_command("check", self.options, instance.parameter_values)
+        reproduce = shell_command("check", self.options, instance._meta.parameter_values)
         files = self._save_traces(result, folder, reproduce, type(instance))
         return CheckRun(instance, result, reproduce, files, verdict_notes(result, instance), layout, store)
 
@@ -168,7 +168,7 @@ class CheckRunner:
 
 def selected_properties(model: Model, only: Sequence[str]) -> list[Property]:
     """Return the properties that `--only` selects, or all of them if `only` is empty."""
-    return [prop for prop in model.model_properties() if not only or prop.name in only]
+    return [prop for prop in model._meta.model_properties() if not only or prop.name in only]
 
 
 def parse_limits(options: CheckOptions) -> dict[str, Any]:

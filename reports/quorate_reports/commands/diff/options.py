@@ -70,8 +70,8 @@ def instantiate_models(models: Sequence[type[Model]], options: DiffOptions) -> l
     names = {text: text.partition("=")[0].strip() for text in options.parameters}
     instances = []
     for model in models:
-        unknown = [text for text, name in names.items() if not any(name in m.parameters() for m in models)]
-        accepted = [text for text, name in names.items() if name in model.parameters()]
+        unknown = [text for text, name in names.items() if not any(name in m._meta.parameters() for m in models)]
+        accepted = [text for text, name in names.items() if name in model._meta.parameters()]
         points = parse_parameters(model, [*accepted, *unknown])
         if points.swept:
             raise UsageError("diff does not support parameter sweeps", hint="give each parameter one value")

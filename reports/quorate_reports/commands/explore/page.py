@@ -132,7 +132,9 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
 
 def render_start_page(explorer: ModelExplorer, expression: str, status: CheckStatus | None) -> str:
     states = [state.to_data() for state in explorer.initial_states]
-    varying = [name for name in explorer.model.variables if any(state[name] != states[0][name] for state in states)]
+    varying = [
+        name for name in explorer.model._meta.variables if any(state[name] != states[0][name] for state in states)
+    ]
     choices = [
         (
             index + 1,
@@ -189,8 +191,10 @@ def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
 def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyValue]:
     """Evaluate the state properties in the last of `states`, and the step invariants on the last step."""
     values = []
-    for prop in model.model_properties():
-        views = [model.at(state) for state in (states[-2:] if prop.kind == "step_invariant" else states[-1:])]
+    for prop in model._meta.model_properties():
+        views = [
+            model._interpreter.at(state) for state in (states[-2:] if prop.kind == "step_invariant" else states[-1:])
+        ]
         if prop.kind == "step_invariant" and len(views) < 2:
             continue
         if prop.kind == "refines":
@@ -221,6 +225,6 @@ def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: 
 
 def _render_html(template: str, model: Model, **values: Any) -> str:
     name = printable(type(model).__name__)
-    parameters = [(printable(key), format_value(value)) for key, value in model.parameter_values.items()]
+    parameters = [(printable(key), format_value(value)) for key, value in model._meta.parameter_values.items()]
     values |= {"title": f"{name}: explore", "model": name, "parameters": parameters}
     return render_page(template, script="explore.js", policy=CONTENT_SECURITY_POLICY, **values)

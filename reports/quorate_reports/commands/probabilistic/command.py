@@ -111,7 +111,7 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
     stopped = any(result.stopped is not None for result in results)
     unreachable = any(answer.never for result in results for answer in result.answers)
     code = Exit.INCONCLUSIVE if stopped else Exit.VACUOUS if unreachable else Exit.HOLDS
-    reproduce = shell_command("chance", options, None if points.swept else instances[0].parameter_values)
+    reproduce = shell_command("chance", options, None if points.swept else instances[0]._meta.parameter_values)
     if as_json:
         page.verbatim(json.dumps(chance_to_data(results[0], reproduce=reproduce, exit_code=code), indent=2))
     elif points.swept:
@@ -150,7 +150,7 @@ def load_measured_rates(path: Path, model: Model) -> dict[str, float]:
     except (ValueError, TypeError, KeyError, AttributeError):
         hint = f"quorate check-log ADAPTER LOG --format json > {shell.quote(str(path))}"
         raise UsageError(f"{path} is not a check-log report with step durations", hint=hint) from None
-    missing = [act.name for act in model.actions if act.kind != "init" and not seconds.get(act.name)]
+    missing = [act.name for act in model._meta.actions if act.kind != "init" and not seconds.get(act.name)]
     if missing:
         hint = "log both the start and the end of each action"
         raise UsageError(f"{path} has no durations for {join_names(missing)}", hint=hint)

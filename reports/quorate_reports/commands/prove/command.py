@@ -166,7 +166,7 @@ class ProveCommand:
         if self.unbounded and self.mode != "--engine induction":
             raise UsageError(f"{self.mode} does not take -p {self.unbounded[0]}=any", hint="give the parameter a value")
         free = self._free_parameters(instance)
-        in_use = {name: value for name, value in instance.parameter_values.items() if name not in free}
+        in_use = {name: value for name, value in instance._meta.parameter_values.items() if name not in free}
         in_use |= dict.fromkeys(self.unbounded, "any")
         reproduce = shell_command("prove", self.options, in_use)
         runners = {
@@ -210,7 +210,9 @@ class ProveCommand:
         )
         files = self._save_traces(counterexamples(result), reproduce, type(instance))
         # BMC does check reachability properties, so only temporal properties are skipped.
-        skipped = [] if self.options.invariants else [prop for prop in instance.model_properties() if prop.is_temporal]
+        skipped = (
+            [] if self.options.invariants else [prop for prop in instance._meta.model_properties() if prop.is_temporal]
+        )
         names = [SkippedProperty(prop.name, prop.kind) for prop in skipped]
         if self.options.is_json:
             data = check_to_data(result, reproduce=reproduce, files=files)
@@ -262,7 +264,7 @@ class ProveCommand:
         if not self.options.with_lemmas:
             return None
         extra = [_resolve_lemma(instance, spec) for spec in self.options.with_lemmas]
-        return list(dict.fromkeys([*instance.model_lemmas(), *extra]))
+        return list(dict.fromkeys([*instance._meta.model_lemmas(), *extra]))
 
     # -- output
 
@@ -291,7 +293,10 @@ def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ..
     if instance.expected is not None:
         return ()
     given = {text.partition("=")[0].strip() for text in parameters}
-    numeric = [*(name for name, p in instance.parameters().items() if p.choices is None), *instance._node_counts()]
+    numeric = [
+        *(name for name, p in instance._meta.parameters().items() if p.choices is None),
+        *instance._meta.node_counts(),
+    ]
     return tuple(name for name in numeric if name not in given)
 
 
@@ -314,7 +319,7 @@ def _resolve_lemma(instance: Model, spec: str) -> Property:
     module, name = split_spec(spec)
     if name:
         return find_invariant(module, name)
-    declared = (*instance.model_lemmas(), *instance.model_properties())
+    declared = (*instance._meta.model_lemmas(), *instance._meta.model_properties())
     by_name = {prop.name: prop for prop in declared if prop.kind == "invariant"}
     if spec not in by_name:
         listing = (

@@ -33,7 +33,7 @@ def write_lemma_search(
 ) -> None:
     """Write the statistics, the inferred lemmas, the resulting proof and the verdict of a lemma search."""
     if not quiet:
-        write_model_line(page, type(instance).__name__, instance.parameter_values)
+        write_model_line(page, type(instance).__name__, instance._meta.parameter_values)
         page.line(
             ("tried   ", DIM),
             f"{pluralize(search.candidates, 'candidate')}: {search.survived:,} true in all sampled states, "
@@ -76,7 +76,7 @@ def lemma_search_to_data(
     proof = search.proof
     return {
         "model": type(instance).__name__,
-        "parameters": dict(instance.parameter_values),
+        "parameters": dict(instance._meta.parameter_values),
         "exit_code": int(lemma_search_exit_code(search)),
         "found": search.found,
         "lemmas": [lemma_to_data(lemma) for lemma in search.lemmas],

@@ -85,7 +85,7 @@ class RepairCommand:
         self.reproduce = shell_command("mend", options)
         # `--apply` finds the list only in the same output folder.
         self.list_command = self.reproduce + (f" --out {shell.quote(str(options.folder))}" if options.folder else "")
-        problem = repr((sorted(self.model.parameter_values.items()), sorted((options.faults or {}).items())))
+        problem = repr((sorted(self.model._meta.parameter_values.items()), sorted((options.faults or {}).items())))
         self.store = RepairStore(model, options.folder or Path(DEFAULT_OUT_FOLDER), self.list_command, problem)
 
     def run(self) -> int:

@@ -143,14 +143,14 @@ class GraphCommand:
     def _reproduce_command(self, instance: Model) -> str:
         """Return the command that reproduces this graph, including `--format` so that the reader can change it."""
         # With `--around`, the parameters come from the trace.
-        parameters = instance.parameter_values if self.options.around is None else None
+        parameters = instance._meta.parameter_values if self.options.around is None else None
         format_args = [] if self.format == "text" else ["--format", self.format]
         return " ".join([shell_command("show", self.options, parameters), *format_args])
 
 
 def _too_large_error(limit: str, option: str, instance: Model, trace: Trace | None) -> UsageError:
     """Build the error for an oversized graph, with hints on shrinking it or raising the limit."""
-    variables = [name for name, kind in instance.variables.items() if not isinstance(kind, NetworkType)]
+    variables = [name for name, kind in instance._meta.variables.items() if not isinstance(kind, NetworkType)]
     merge = f"--group-by m.{variables[0]}" if variables else "--group-by EXPR"
     smaller = "reduce parameters (-p), show only states near a counterexample (--around TRACE)"
     hint = f"merge states ({merge}), {smaller if trace is None else 'reduce --radius'}, or raise {option}"

@@ -43,7 +43,7 @@ def find_latest_trace_of(spec: str, errors: TextPage) -> Path:
             if _was_saved_for(trace, spec, model.__name__):
                 return path
             variables = trace.steps[0].state
-            if related is None and 2 * sum(model.lookup(name) is not None for name in variables) > len(variables):
+            if related is None and 2 * sum(model._meta.lookup(name) is not None for name in variables) > len(variables):
                 related = path
     message = f"no counterexample has been saved for {spec}"
     if related is None:

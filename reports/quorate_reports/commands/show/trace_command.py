@@ -162,7 +162,7 @@ def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | No
 
     with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model_class:
         model = model_class(**dict(trace.parameters))
-        states = [model.state_from_data(dict(step.state)) for step in trace.steps]
+        states = [model._interpreter.state_from_data(dict(step.state)) for step in trace.steps]
         taken = (
             find_step_between(model, old, new, step.action)
             for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True)
@@ -246,4 +246,6 @@ def attempt_step(model: Any, trace: Trace, step: str, at: int | None) -> list[tu
     if index > last:
         raise UsageError(f"step {index} is out of range: the trace ends at step {last}")
     data = dict(trace.steps[index].state)
-    return [(attempt, dict(trace.shown(index))) for attempt in why(model, model.state_from_data(data), step)]
+    return [
+        (attempt, dict(trace.shown(index))) for attempt in why(model, model._interpreter.state_from_data(data), step)
+    ]

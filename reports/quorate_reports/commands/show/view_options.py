@@ -64,6 +64,6 @@ def _evaluate_expressions(trace: Trace, model: Model, expressions: Sequence[str]
 
     compiled = [StateExpression(model, text) for text in expressions]
     for step in trace.steps:
-        state = model.state_from_data(step.state)
+        state = model._interpreter.state_from_data(step.state)
         values = {expression.text: expression.evaluate(state) for expression in compiled}
         yield {text: f"fails: {value.message}" if isinstance(value, Fault) else value for text, value in values.items()}

@@ -113,7 +113,7 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     assert result.walks is not None
     seeded = replace(options, seed=result.walks.seed)
     result = replace(result, seconds=replace(result.seconds, load=load, total=result.seconds.total + load))
-    reproduce = shell_command("simulate", seeded, instance.parameter_values)
+    reproduce = shell_command("simulate", seeded, instance._meta.parameter_values)
     directory = options.folder or default_out_folder(options.model)
     source = trace_source(options.model, options.faults)
     files, failure = try_save_traces(counterexamples(result), directory, reproduce, source, model)

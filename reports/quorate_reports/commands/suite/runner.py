@@ -108,7 +108,7 @@ def validate_highlights(entries: Sequence[SuiteEntry]) -> None:
     for entry in (entry for entry in entries if entry.highlight):
         try:
             model = load_with_faults(entry.spec, entry.faults)
-            defined |= {prop.name for prop in model(**_expand_parameters(entry, model)[1][0]).model_properties()}
+            defined |= {prop.name for prop in model(**_expand_parameters(entry, model)[1][0])._meta.model_properties()}
         except QuorateError:
             # Running the check will report this error.
             return

@@ -44,7 +44,7 @@ def decide_validity(conditions: Sequence[CompiledInvariant]) -> Iterator[tuple[i
 
 def _random_valuations(condition: CompiledInvariant) -> Iterator[list[dict[int, Any]]]:
     """Yield random values for the variables that a condition reads, as one {index: value} dict per state argument."""
-    random, kinds = Random(0), list(condition.model.variables.values())
+    random, kinds = Random(0), list(condition.model._meta.variables.values())
     variables = sorted(read_set(condition.compiled))
     for _ in range(SAMPLES if variables else 1):
         yield [{index: sample_value(kinds[index], random) for index in variables} for _ in range(_arity(condition))]
@@ -64,10 +64,12 @@ def _filler_values(kinds: tuple[Type, ...]) -> tuple[Any, ...]:
 def _is_violated(condition: CompiledInvariant, states: Sequence[dict[int, Any]]) -> bool:
     """Return True if the condition is false or raises in CPython, given one valuation per state (old state first)."""
     model, views = condition.model, []
-    defaults = _filler_values(tuple(model.variables.values()))
+    defaults = _filler_values(tuple(model._meta.variables.values()))
     for values in states:
         complete = tuple(values.get(index, filler) for index, filler in enumerate(defaults))
-        views.append(model.at(State(model.variables, init_version_counters(model.variables, complete))))
+        views.append(
+            model._interpreter.at(State(model._meta.variables, init_version_counters(model._meta.variables, complete)))
+        )
     try:
         return not condition_holds(condition.invariant, *views)
     except ConditionError:

@@ -61,10 +61,10 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
 def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
     """Yield one `{name: value + 1}` override for each integer parameter and each count of symmetric nodes."""
     # asymmetric nodes have fixed roles, so their number is not a free parameter
-    counts: dict[str, Param] = {name: count for name, count in model._node_counts().items() if count.name == name}
-    symmetric = {name: count for name, count in counts.items() if model.lookup(name).symmetric is not False}
-    current = {name: count.default for name, count in symmetric.items()} | model.parameter_values
-    for name, value in increment_parameters({**symmetric, **model.parameters()}, current).items():  # type: ignore[arg-type]
+    counts: dict[str, Param] = {name: count for name, count in model._meta.node_counts().items() if count.name == name}
+    symmetric = {name: count for name, count in counts.items() if model._meta.lookup(name).symmetric is not False}
+    current = {name: count.default for name, count in symmetric.items()} | model._meta.parameter_values
+    for name, value in increment_parameters({**symmetric, **model._meta.parameters()}, current).items():  # type: ignore[arg-type]
         yield {name: value}
 
 
@@ -72,6 +72,6 @@ def _compile_at(build: ModelBuild, values: Mapping[str, int], names: Sequence[st
     """Compile the named invariants at other parameter values. Return an empty list if the model rejects the values."""
     try:
         model = build.with_parameters(values).model
-        return compile_invariants(model, [prop for prop in model.model_properties() if prop.name in names])
+        return compile_invariants(model, [prop for prop in model._meta.model_properties() if prop.name in names])
     except QuorateError:
         return []

@@ -72,7 +72,7 @@ def _receive_answers(
 def _question(condition: CompiledInvariant) -> object:
     """Return the data that decides whether a condition is valid."""
     # The declared types distinguish a FIFO network from the plain map that represents it in the IR.
-    return condition.compiled, tuple(condition.model.variables.values())
+    return condition.compiled, tuple(condition.model._meta.variables.values())
 
 
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:

@@ -24,7 +24,7 @@ class LogIdMapper:
     def __init__(self, model: Model, per: str | None = None) -> None:
         """Raise ParameterError if `per` is not a node type of the model."""
         self._arguments = {name: _fields_with_nodes(kinds) for name, kinds in step_argument_types(model).items()}
-        self._variables = _fields_with_nodes(model.variables)
+        self._variables = _fields_with_nodes(model._meta.variables)
         all_types = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
         self.per = None if per is None else _find_node_type(per, _node_types_in(all_types), model)
         self.ids = IdBindings()

@@ -26,4 +26,6 @@ def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[Stat
         if stopped is not None:
             message = f"{type(model).__name__} has too many states for --from-the-middle: over {MAX_POSSIBLE_STATES:,}"
             raise UsageError(message, hint="give the adapter a smaller model")
-        return [search.kernel.codec.decode(search.store.state(i), model.variables) for i in range(search.store.count)]
+        return [
+            search.kernel.codec.decode(search.store.state(i), model._meta.variables) for i in range(search.store.count)
+        ]

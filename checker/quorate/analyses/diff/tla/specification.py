@@ -78,7 +78,7 @@ def _decode_states(model: ExploredModel) -> Iterator[dict[str, Term]]:
         for name, kind, offset, mask in fields:
             packed = bits >> offset & mask
             if packed not in cache[name]:
-                cache[name][packed] = data_to_term(model.model.variables[name].to_data(decode(kind, packed)))
+                cache[name][packed] = data_to_term(model.model._meta.variables[name].to_data(decode(kind, packed)))
             state[name] = cache[name][packed]
         yield state
 

@@ -44,8 +44,8 @@ def find_bypassed_update(model: Model, lemma: Property, trace: Trace) -> Bypasse
     """Return a write in the last step of `trace` that makes `lemma` false without running the hook of that variable."""
     if not model._has_history or lemma.kind != "invariant" or len(trace.steps) < 2:
         return None
-    before = model.state_from_data(dict(trace.steps[-2].state))
-    after = model.state_from_data(dict(trace.steps[-1].state))
+    before = model._interpreter.state_from_data(dict(trace.steps[-2].state))
+    after = model._interpreter.state_from_data(dict(trace.steps[-1].state))
     executed = _trace_step(model, before, after)
     for hook in _hooks_of(model, lemma):
         if hook.function.__code__ in executed or before[hook.history] != after[hook.history]:
@@ -59,8 +59,8 @@ def find_bypassed_update(model: Model, lemma: Property, trace: Trace) -> Bypasse
 
 
 def _holds_without_write(model: Model, lemma: Property, variable: str, before: State, after: State) -> bool:
-    reverted = model._make_state({**after, variable: before[variable]})
-    return holds_natively(lemma, model.at(reverted))
+    reverted = model._interpreter.make_state({**after, variable: before[variable]})
+    return holds_natively(lemma, model._interpreter.at(reverted))
 
 
 def _methods(model: Model) -> Iterator[tuple[FunctionType, ast.FunctionDef]]:
@@ -80,7 +80,7 @@ def _hooks_of(model: Model, lemma: Property) -> Iterator[_Hook]:
     for function, tree in _methods(model):
         for name in sorted(history & read & set(map(written_variable, ast.walk(tree)))):
             written = {written_variable(node) for _, node in reachable_nodes(cls, [function])}
-            yield _Hook(function, name, frozenset(model.variables.keys() & written - history))
+            yield _Hook(function, name, frozenset(model._meta.variables.keys() & written - history))
 
 
 def _executed_writes(model: Model, variable: str, executed: dict[CodeType, dict[int, set[str]]]) -> Iterator[Span]:
@@ -97,12 +97,12 @@ def _executed_writes(model: Model, variable: str, executed: dict[CodeType, dict[
 def _trace_step(model: Model, before: State, after: State) -> dict[CodeType, dict[int, set[str]]]:
     """Replay a step. Return the functions that ran, each with the variables that changed during each of its lines."""
     step = find_step_between(model, before, after)
-    for action in model.actions:
+    for action in model._meta.actions:
         if step is None or action.name != step.action:
             continue
-        for arguments, start in model.choices(action, before):
+        for arguments, start in model._interpreter.choices(action, before):
             if arguments == step.arguments:
-                return _WriteTracer(model._begin_step(start, arguments)).run(action.body, arguments)
+                return _WriteTracer(model._interpreter.begin_step(start, arguments)).run(action.body, arguments)
     return {}
 
 

@@ -78,7 +78,7 @@ def _classify(
         # A trace from an initial state is a counterexample, whichever engine found it.
         finding=Finding.NOT_INDUCTIVE if trace.kind == "induction" else Finding.FALSE,
         trace=trace,
-        parameters=model.parameter_values,
+        parameters=model._meta.parameter_values,
         bypass=find_bypassed_update(model, prop, trace),
     )
 

@@ -105,7 +105,7 @@ def _larger_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuil
     """Yield the valid instances with one of the `free` parameters raised, search bounds first, and then with all."""
     model = build.model
     declared = {name: param for name, param in declared_parameters(model).items() if name in free}
-    values = {name: param.resolve(model.parameters_in_use) for name, param in declared.items()}
+    values = {name: param.resolve(model._meta.parameters_in_use) for name, param in declared.items()}
     raised = increment_parameters(declared, {name: value for name, value in values.items() if type(value) is int})
     choices = [{name: raised[name]} for name in sorted(raised, key=lambda name: not declared[name].is_bound)]
     if len(raised) > 1:

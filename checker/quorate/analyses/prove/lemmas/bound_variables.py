@@ -52,10 +52,10 @@ class BoundVariables:
     def __init__(self, model: Model, max_nodes: int) -> None:
         self.model, self.resolver = with_declared_types(model)
         self.domains: dict[Type, str] = {}
-        for name, kind in self.model.types.items():
-            if name not in model.variables and isinstance(kind, NodeType | IntType | RecordType):
+        for name, kind in self.model._meta.types.items():
+            if name not in model._meta.variables and isinstance(kind, NodeType | IntType | RecordType):
                 self.domains.setdefault(kind, f"m.{name}")
-        parts = dict.fromkeys(part for kind in self.model.variables.values() for part in walk_type(kind))
+        parts = dict.fromkeys(part for kind in self.model._meta.variables.values() for part in walk_type(kind))
         index_types = self._extra_index_types(parts)
         # Unnamed integer ranges can be quantified over too.
         for kind in (*parts, *index_types):
@@ -155,7 +155,7 @@ class BoundVariables:
                     return any(part == kind or contains(part) for part in outer.parts)
             return False
 
-        return any(contains(outer) for outer in self.model.variables.values())
+        return any(contains(outer) for outer in self.model._meta.variables.values())
 
     def max_ints_per_message(self, kind: IntType) -> int:
         """Return the largest number of integers of the same sort as `kind` in any one message, and at least 1."""
@@ -168,7 +168,7 @@ class BoundVariables:
                     return sum(map(count, part.parts))
             return 0
 
-        networks = [net for net in self.model.variables.values() if isinstance(net, NetworkType)]
+        networks = [net for net in self.model._meta.variables.values() if isinstance(net, NetworkType)]
         return max([1, *(sum(map(count, msg.parts)) for net in networks for msg in net.messages)])
 
 
@@ -186,13 +186,13 @@ def _can_index(kind: Type, seq: DeclaredSeq) -> bool:
 
 def _class_attributes(model: Model) -> dict[str, Any]:
     names = dict.fromkeys(name for base in type(model).__mro__ for name in vars(base))
-    return {name: model.lookup(name) for name in names}
+    return {name: model._meta.lookup(name) for name in names}
 
 
 def enum_names(model: Model) -> dict[type[enum.Enum], str]:
     """Map each enum of a model to its name in source: `m.Role` if nested in the class, otherwise `Role`."""
     nested = {value: f"m.{name}" for name, value in _class_attributes(model).items() if isinstance(value, type)}
-    kinds = (kind for outer in model.types.values() for kind in walk_type(outer) if isinstance(kind, EnumType))
+    kinds = (kind for outer in model._meta.types.values() for kind in walk_type(outer) if isinstance(kind, EnumType))
     return {kind.enum: nested.get(kind.enum, kind.enum.__name__) for kind in kinds}
 
 

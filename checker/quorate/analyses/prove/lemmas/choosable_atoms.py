@@ -67,7 +67,7 @@ def choosable_templates(
 
 def _parse_node_count(model: Model, template: AtomTemplate) -> NodeCountTemplate | None:
     match = NODE_COUNT.fullmatch(template.text)
-    node_type = model.types.get(match[1]) if match else None
+    node_type = model._meta.types.get(match[1]) if match else None
     if match is None or not isinstance(node_type, NodeType):
         return None
     member = re.sub(r"\bone\b", f"{{{len(template.free)}}}", match[2])

@@ -61,7 +61,7 @@ class _EnglishRenderer:
     def __init__(self, vocabulary: Vocabulary) -> None:
         self.vocabulary = vocabulary
         self.introduced: set[str] = set()
-        networks = [kind for kind in vocabulary.model.variables.values() if isinstance(kind, NetworkType)]
+        networks = [kind for kind in vocabulary.model._meta.variables.values() if isinstance(kind, NetworkType)]
         self.sent = "was sent" if any(kind.form == "set" for kind in networks) else "is in transit"
 
     def is_integer_variable(self, name: str) -> bool:
@@ -130,7 +130,9 @@ class _EnglishRenderer:
         return f"{self.render(left)} {op} {self.render(right)}"
 
     def render_membership(self, item: ast.expr, base: ast.expr, sign: bool) -> str:
-        if isinstance(base, ast.Attribute) and isinstance(self.vocabulary.model.variables.get(base.attr), NetworkType):
+        if isinstance(base, ast.Attribute) and isinstance(
+            self.vocabulary.model._meta.variables.get(base.attr), NetworkType
+        ):
             return f"{_article(self.render_message(item)) if sign else f'no {self.render_message(item)}'} {self.sent}"
         return f"{self.render(item)} is {'' if sign else 'not '}in {self.render(base)}"
 

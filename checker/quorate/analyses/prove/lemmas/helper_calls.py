@@ -61,7 +61,7 @@ def _state_type_of(model: Model, node: ast.expr) -> Type | None:
     """Return the type of `self.acks`, `self.votes[i]` or `self.acks | {i}`; None for any other expression."""
     match node:
         case ast.Attribute(value=ast.Name(), attr=name):
-            return model.variables.get(name)
+            return model._meta.variables.get(name)
         case ast.Subscript(value=container):
             kind = _state_type_of(model, container)
             return kind.value_type if isinstance(kind, MapType) else None
@@ -73,7 +73,7 @@ def _state_type_of(model: Model, node: ast.expr) -> Type | None:
 
 def _find_variables(model: Model, wanted: Type) -> Iterator[tuple[str, tuple[Type, ...]]]:
     """Yield each state variable that has type `wanted` or is a nested map of it, with the map's key types."""
-    for name, declared in model.variables.items():
+    for name, declared in model._meta.variables.items():
         kind, keys = declared, list[Type]()
         while kind != wanted and isinstance(kind, MapType):
             keys.append(kind.key_type)

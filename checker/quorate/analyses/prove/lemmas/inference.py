@@ -64,9 +64,9 @@ class LemmaInference:
 
     def _essential_node_counts(self) -> Iterator[str]:
         """Yield the literal node counts that must stay fixed: one more node violates a goal or fails to load."""
-        for name, count in self.build.model._node_counts().items():
+        for name, count in self.build.model._meta.node_counts().items():
             try:
-                larger = self.build.with_parameters({name: count.resolve(self.build.model.parameters_in_use) + 1})
+                larger = self.build.with_parameters({name: count.resolve(self.build.model._meta.parameters_in_use) + 1})
                 reachable = self.spaces.reachable(larger, self.budget.deadline.remaining, MAX_STATES)
                 if reachable.first_violated([goal.name for goal in self.goals]) is not None:
                     yield name
@@ -146,6 +146,6 @@ class LemmaInference:
     def _render_lemmas(self, clauses: Sequence[Clause], vocabulary: Vocabulary) -> tuple[FoundLemma, ...]:
         """Render clauses as lemmas called `lemma_N`, skipping names that the model already uses."""
         model = self.build.model
-        taken = {prop.name for prop in (*self.properties, *model.model_properties(), *model.model_lemmas())}
+        taken = {prop.name for prop in (*self.properties, *model._meta.model_properties(), *model._meta.model_lemmas())}
         names = (name for number in range(1, 10**6) if (name := f"lemma_{number}") not in taken)
         return tuple(clause_to_lemma(clause, vocabulary, name) for clause, name in zip(clauses, names, strict=False))

@@ -36,7 +36,7 @@ class SortResolver(Resolver):
     """A resolver that creates `DeclaredInt` and `DeclaredSeq` types and records every type's declaration."""
 
     def __init__(self, model: Model) -> None:
-        super().__init__(model.parameters_in_use, model._resolver.growth)
+        super().__init__(model._meta.parameters_in_use, model._resolver.growth)
         self.declarations: dict[Type, Declaration] = {}
 
     def int_type(self, declaration: Int) -> IntType:

@@ -31,7 +31,9 @@ def linear_equalities(
     """Return linear equations that hold in all sampled states, or in all that agree on a flag or `existential` atom."""
     model = atoms.model
     counters = [text for text, _ in atoms.integers if not BOUND_VARIABLE.search(text)]
-    sizes = [f"m.{name}" for name, param in model.parameters().items() if not param.choices and not param.is_bound]
+    sizes = [
+        f"m.{name}" for name, param in model._meta.parameters().items() if not param.choices and not param.is_bound
+    ]
     flags = [a.text for a in (*atoms.cell_atoms, *existential) if not a.names and not re.search("<|len", a.text)]
     shared = ["1", *sizes, *counters]
     # Per-node quantities yield one table row for each node.
@@ -65,7 +67,7 @@ def _aggregate_terms(atoms: AtomGenerator) -> Iterator[str]:
             for test in atoms.node_conditions(first):
                 if "[one]" in test and not re.search(" < | and ", test):
                     yield f"sum(1 {loop} if {negate(test) if test.endswith(' is None') else test})"
-    for name, kind in atoms.model.variables.items():
+    for name, kind in atoms.model._meta.variables.items():
         if isinstance(kind, NetworkType) and kind.form != "set":
             for message in kind.messages:
                 loop = f"for one in m.{name}.of(m.{message.name})"

@@ -24,7 +24,9 @@ def quorum_thresholds(bound: BoundVariables, sources: Iterable[str]) -> dict[Typ
         for text in sources:
             if match := QUORUM_TEST.fullmatch(text):
                 named = {part for name in re.findall(r"m\.(\w+)", match[3]) for part in computed.get(name, [name])}
-                if (named & size or f" in {bound.domains[kind]} " in text) and not named & {*bound.model.variables}:
+                if (named & size or f" in {bound.domains[kind]} " in text) and not named & {
+                    *bound.model._meta.variables
+                }:
                     tests.append(f"{match[1] or ''}{{}} {match[2]} {match[3]}")
         # A test for all nodes is not a quorum test.
         thresholds[kind] = dict.fromkeys(test for test in tests if test not in {f"{{}} >= m.{name}" for name in size})

@@ -49,7 +49,10 @@ class StateSample:
     def views(self, limit: int) -> Iterator[Any]:
         """Return the first `limit` states as the model views that properties receive."""
         model = self.build.model
-        return (model.at(self.kernel.codec.decode(words, model.variables)) for words in self.states[:limit].tolist())
+        return (
+            model._interpreter.at(self.kernel.codec.decode(words, model._meta.variables))
+            for words in self.states[:limit].tolist()
+        )
 
 
 def _copy_states(store: VisitedSet) -> PackedStates:
@@ -131,8 +134,14 @@ def larger_instances(build: ModelBuild, fixed: Collection[str], voting: Collecti
 
 def _size_parameters(build: ModelBuild) -> dict[str, Any]:
     model = build.model
-    values = {name: model.parameters_in_use[name] for name, param in model.parameters().items() if not param.choices}
-    return values | {name: count.resolve(model.parameters_in_use) for name, count in model._node_counts().items()}
+    values = {
+        name: model._meta.parameters_in_use[name]
+        for name, param in model._meta.parameters().items()
+        if not param.choices
+    }
+    return values | {
+        name: count.resolve(model._meta.parameters_in_use) for name, count in model._meta.node_counts().items()
+    }
 
 
 def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None:
@@ -140,7 +149,7 @@ def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None
     try:
         instance = build.with_parameters(sizes)
         instance.system(())
-        next(iter(instance.model.initial_states()))
+        next(iter(instance.model._interpreter.initial_states()))
     except (LoadError, ParameterError, StopIteration):
         return None
     return instance

@@ -44,10 +44,10 @@ def extract_templates(model: Model) -> list[AtomTemplate]:
 class _TemplateExtractor:
     def __init__(self, model: Model) -> None:
         self.model, self.sources = model, SourceCache()
-        kinds = itertools.chain.from_iterable(map(walk_type, self.model.types.values()))
+        kinds = itertools.chain.from_iterable(map(walk_type, self.model._meta.types.values()))
         self.allowed_names = {kind.enum.__name__ for kind in kinds if isinstance(kind, EnumType)} | {*BUILTINS}
         self.inliner = HelperInliner(self.model, self._try_parse)
-        self.network = next((n for n, kind in self.model.variables.items() if isinstance(kind, NetworkType)), "")
+        self.network = next((n for n, kind in self.model._meta.variables.items() if isinstance(kind, NetworkType)), "")
 
     def _try_parse(self, code: Any) -> SourceFunction | None:
         try:
@@ -57,7 +57,7 @@ class _TemplateExtractor:
 
     def from_actions(self) -> Iterator[AtomTemplate]:
         """Yield templates for the guards of each action, and for the existence of an argument that satisfies them."""
-        for action in self.model.actions:
+        for action in self.model._meta.actions:
             function = self._try_parse(action.body)
             if function is not None:
                 yield from self._from_action(action, function)
@@ -91,17 +91,17 @@ class _TemplateExtractor:
         ]
         for index, kind in enumerate(free.values()):
             relevant = [text for text in conjuncts if f"FREE{index}_" in text]
-            domain = next((domain for domain, declared in self.model.types.items() if declared == kind), None)
-            if len(relevant) > 1 and domain is not None and domain not in self.model.variables:
+            domain = next((domain for domain, declared in self.model._meta.types.items() if declared == kind), None)
+            if len(relevant) > 1 and domain is not None and domain not in self.model._meta.variables:
                 body = " and ".join(relevant).replace(f"FREE{index}_", LOOP_VARIABLES[-1])
                 if FREE_MARKER.search(body):
                     yield _make_template(f"any({body} for {LOOP_VARIABLES[-1]} in m.{domain})", free, CALL_WEIGHT)
 
     def _is_state_independent(self, text: str) -> bool:
-        return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model.parameters(), *derived_integers(self.model)}
+        return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model._meta.parameters(), *derived_integers(self.model)}
 
     def from_invariants(self) -> Iterator[AtomTemplate]:
-        for prop in self.model.model_properties():
+        for prop in self.model._meta.model_properties():
             function = self._try_parse(prop.predicate) if prop.kind == "invariant" else None
             if function is not None and function.parameters:
                 self_name = function.parameters[0]
@@ -129,10 +129,10 @@ class _TemplateExtractor:
             node, depth = node.value, depth + 1
         if not (isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id == self_name):
             return None
-        kind = self.model.types.get(node.attr)
+        kind = self.model._meta.types.get(node.attr)
         for _ in range(depth):
             kind = kind.value_type if isinstance(kind, MapType) else None
-        if node.attr in self.model.variables:
+        if node.attr in self.model._meta.variables:
             return kind.element if isinstance(kind, SetType | BagType) else None
         return kind
 

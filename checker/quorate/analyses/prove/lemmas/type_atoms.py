@@ -85,7 +85,7 @@ class AtomGenerator:
                 case _:
                     yield text, kind
 
-        for name, kind in self.model.variables.items():
+        for name, kind in self.model._meta.variables.items():
             if not isinstance(kind, NetworkType):
                 yield from expand(f"m.{name}", kind)
 
@@ -150,7 +150,7 @@ class AtomGenerator:
         yield from (self.to_atom(f"{a} == {b}", 1.5) for a, b in itertools.combinations(flags, 2))
 
     def _network_atoms(self) -> Iterator[Atom]:
-        for name, kind in self.model.variables.items():
+        for name, kind in self.model._meta.variables.items():
             if not isinstance(kind, NetworkType):
                 continue
             for message in kind.messages:

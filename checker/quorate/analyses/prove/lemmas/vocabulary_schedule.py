@@ -29,7 +29,7 @@ def vocabulary_schedule(
     """Yield (state samples, vocabulary, flag) for increasingly expressive vocabularies, never increasing the `fixed`
     parameters. The flag is True if some atoms count the nodes that can still join a quorum."""
     cache, templates = dict[Atom, Property](), extract_templates(build.model)
-    nodes = {*build.model._node_counts(), *fixed}
+    nodes = {*build.model._meta.node_counts(), *fixed}
     # In voting protocols, many clauses hold with three ballots but fail with four.
     sized = grow_to_fit(build, NODE_VARIABLES, nodes, IntType)
     choosable = list(choosable_templates(sized, templates, cache, budget))

@@ -315,7 +315,7 @@ def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, Param
             raise unknown_parameter(type(model).__name__, name, declared)
         if declared[name].choices is not None:
             raise ParameterError(f"the parameter {name} is not an integer: it is {declared[name].allowed()}")
-    resolver = ParametricResolver(dict(model.parameters_in_use), {name: declared[name] for name in names})
+    resolver = ParametricResolver(dict(model._meta.parameters_in_use), {name: declared[name] for name in names})
     diagnostics = tuple(_resolve_declarations(model, resolver))
     clone = copy.copy(model)
     if not diagnostics:
@@ -346,7 +346,7 @@ def _resolve_declarations(model: Model, resolver: ParametricResolver) -> Iterato
                 kind = resolver.type(declared)
                 for version in version_types(kind):
                     raise ParameterError(f"proofs do not support {version.noun_phrase()}; use `quorate check`")
-                if name in model.variables:
+                if name in model._meta.variables:
                     resolver.require_fit(kind, declared.init)
         except ParameterError as error:
             yield declaration_diagnostic(model, name, str(error))
@@ -365,4 +365,6 @@ def node_count_parameters(model: Model) -> tuple[str, ...]:
 
 def generalizable_parameters(model: Model) -> tuple[str, ...]:
     """Return the names of the integer parameters that are not merely search bounds."""
-    return tuple(name for name, param in model.parameters().items() if param.choices is None and not param.is_bound)
+    return tuple(
+        name for name, param in model._meta.parameters().items() if param.choices is None and not param.is_bound
+    )

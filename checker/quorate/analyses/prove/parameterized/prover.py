@@ -138,7 +138,7 @@ def prove_parameterized(
     )
     symbolic = [*names, *node_count_parameters(build.model)]
     if any(lemma.uses is not None for lemma in lemmas):
-        symbolic += (name for name, parameter in build.model.parameters().items() if parameter.choices is None)
+        symbolic += (name for name, parameter in build.model._meta.parameters().items() if parameter.choices is None)
     result = attempt(tuple(dict.fromkeys(symbolic)))
     if len(result.goals) < len(goals) and len(result.parameters) > len(names):
         result = max(attempt(names), result, key=lambda candidate: len(candidate.goals))

@@ -98,7 +98,7 @@ class _ScopeFinder:
         own = [condition for condition in self.conditions if self._free_in(condition) == {name}]
 
         def loads(value: int) -> bool:
-            values = {**self.model.parameters_in_use, name: value}
+            values = {**self.model._meta.parameters_in_use, name: value}
             return all(evaluate_constant(c.smaller, values) <= evaluate_constant(c.larger, values) for c in own)
 
         minimum = _boundary(loads, self.values[name], WIDE_INT.lo)

@@ -27,7 +27,7 @@ MAX_INTERPRETED_STEPS = 1_000
 
 def small_instances(build: ModelBuild, bounds: Sequence[str], max_increase: int = MAX_INCREASE) -> Iterator[ModelBuild]:
     """Yield the model at the smallest values of the parameters `bounds`, in ascending order. Skip invalid values."""
-    declared = {**build.model.parameters(), **build.model._node_counts()}
+    declared = {**build.model._meta.parameters(), **build.model._meta.node_counts()}
     minimums = [declared[name].minimum or 0 for name in bounds]
     candidates = itertools.product(range(max_increase + 1), repeat=len(bounds))
     for increases in sorted((offsets for offsets in candidates if sum(offsets) <= max_increase), key=sum):
@@ -78,7 +78,7 @@ def find_small_violation(
 
 def _passes_interpreted_search(model: Model, names: Collection[str], interrupted: Callable[[], bool]) -> bool:
     """Return True if a short search in plain Python exhausts the state space with no fault or violation of `names`."""
-    choices = sum(math.prod(kind.cardinality for kind in action.arguments.values()) for action in model.actions)
+    choices = sum(math.prod(kind.cardinality for kind in action.arguments.values()) for action in model._meta.actions)
     if choices > MAX_INTERPRETED_STEPS:
         return False
     try:

@@ -49,7 +49,7 @@ def large_assignments(
     for group in groups:
         for size in sizes:
             values = {name: size for name in group if _is_allowed(resolver, name, size)}
-            if values and SampleCost({**model.parameters_in_use, **values}, size).of(systems) <= MAX_COST:
+            if values and SampleCost({**model._meta.parameters_in_use, **values}, size).of(systems) <= MAX_COST:
                 yield size, values
 
 
@@ -104,8 +104,8 @@ class _UnlimitedResolver(Resolver):
 
 def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
     """Return the model at these parameter values, or None if a declaration is invalid there."""
-    in_use = {**model.parameters_in_use, **values}
-    resolver = _UnlimitedResolver(in_use, capacity_scale(model._node_counts(), in_use))
+    in_use = {**model._meta.parameters_in_use, **values}
+    resolver = _UnlimitedResolver(in_use, capacity_scale(model._meta.node_counts(), in_use))
     instance = copy.copy(model)
     instance._meta.parameters_in_use = in_use
     try:
@@ -115,7 +115,7 @@ def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
         instance._resolve_declarations(resolver)
     except ParameterError:
         return None
-    return None if instance.unfit_initial_values() else instance
+    return None if instance._interpreter.unfit_initial_values() else instance
 
 
 class BoundaryRandom(BiasedRandom):

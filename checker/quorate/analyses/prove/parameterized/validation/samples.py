@@ -54,11 +54,11 @@ class BiasedRandom(Random):
 
 def instance_of_size(model: Model, free: Sequence[str], size: int, random: Random) -> Model | None:
     """Instantiate the model with `size` nodes and small values for its other free parameters, or return None."""
-    declared = {**model.parameters(), **model._node_counts()}
+    declared = {**model._meta.parameters(), **model._meta.node_counts()}
     counts = {name for kind in model._declared.values() if isinstance(kind, Node) for name in parameter_names(kind.n)}
     scalable = [name for name in free if name in counts] or list(free)
     for attempt in range(6):
-        scaled, values = random.choice(scalable) if scalable else None, dict(model.parameters_in_use)
+        scaled, values = random.choice(scalable) if scalable else None, dict(model._meta.parameters_in_use)
         for name in free:
             low = declared[name].minimum or 0
             if name == scaled:
@@ -67,7 +67,7 @@ def instance_of_size(model: Model, free: Sequence[str], size: int, random: Rando
                 values[name] = max(low, random.randint(1, 3) if name in counts else low + random.randint(0, 2))
         try:
             instance = type(model)(**values)
-            next(instance.initial_transitions(random))
+            next(instance._interpreter.initial_transitions(random))
         except (LoadError, ParameterError):
             continue
         return instance
@@ -80,13 +80,13 @@ class InstanceSampler:
     def __init__(self, model: Model, random: BiasedRandom, starts: int = 4) -> None:
         """Sample up to `starts` initial states."""
         self.model, self.random, self.work = model, random, 0
-        self._actions = {action.name: action for action in model.actions}
+        self._actions = {action.name: action for action in model._meta.actions}
         self.failing_steps: dict[int, tuple[State, Transition]] = {}
         """The first failing step that `sample_step` found for each action, keyed by `id(action)`."""
         self.initial_steps: list[Transition] = []
         self.init_failure: LoadError | None = None
         try:
-            attempts = itertools.islice(model.initial_transitions(random), 40)
+            attempts = itertools.islice(model._interpreter.initial_transitions(random), 40)
             self.initial_steps += itertools.islice((start for start in attempts if start.state is not None), starts)
         except LoadError as error:
             self.init_failure = error
@@ -98,17 +98,17 @@ class InstanceSampler:
         return ModelBuild(self.model)
 
     def _random_state(self) -> State:
-        self.work += 100 * len(self.model.variables)
-        return State(self.model.variables, tuple(map(self.random.draw, self.model.variables.values())))
+        self.work += 100 * len(self.model._meta.variables)
+        return State(self.model._meta.variables, tuple(map(self.random.draw, self.model._meta.variables.values())))
 
     def sample_state(self) -> State:
         """Return a copy of an earlier state with up to two variables randomized, to sample unreachable states too."""
-        values, kinds = list(self.random.choice(self.states)._values), list(self.model.variables.values())
+        values, kinds = list(self.random.choice(self.states)._values), list(self.model._meta.variables.values())
         for _ in range(self.random.choice((0, 1, 1, 2))):
             index = self.random.randrange(0, len(kinds))
             values[index] = self.random.draw(kinds[index])
             self.work += 100
-        return State(self.model.variables, tuple(values))
+        return State(self.model._meta.variables, tuple(values))
 
     def sample_step(self, action: ir.ActionIR, attempts: int) -> tuple[State, Transition] | None:
         """Search randomly for a successful step of an action, preferring one that changes the state."""
@@ -144,7 +144,9 @@ class InstanceSampler:
             return None
         solution, action = solver.model(), encoded.action
         values = zip(system.variables, before.values, strict=True)
-        state = State(self.model.variables, tuple(encoder_for(kind).decode(v, solution) for (_, kind), v in values))
+        state = State(
+            self.model._meta.variables, tuple(encoder_for(kind).decode(v, solution) for (_, kind), v in values)
+        )
         choices = zip(action.choices, encoded.choices, strict=True)
         arguments = {choice.name: encoder_for(choice.domain.type).decode(v, solution) for choice, v in choices}
         step = self._run_action(action, arguments, state)
@@ -173,13 +175,13 @@ class InstanceSampler:
         if action.receives is not None:
             variable, network = self._network_of(action)
             rest = network.consume(state[variable], arguments[action.choices[0].name])
-            state = self.model._make_state(dict(state) | {variable: rest})
+            state = self.model._interpreter.make_state(dict(state) | {variable: rest})
         if action.name not in self._actions:  # message loss
             return Transition(action.name, arguments, state)
-        return self.model._run_action(self._actions[action.name], arguments, state)
+        return self.model._interpreter.run_action(self._actions[action.name], arguments, state)
 
     def _network_of(self, action: ir.ActionIR) -> tuple[str, NetworkType]:
         assert action.receives is not None
-        variable, network = list(self.model.variables.items())[action.receives]
+        variable, network = list(self.model._meta.variables.items())[action.receives]
         assert isinstance(network, NetworkType)
         return variable, network

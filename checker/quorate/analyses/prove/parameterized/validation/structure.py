@@ -53,7 +53,7 @@ class FiniteStructure(FormulaEvaluator):
     def set_instance(self, model: Model, types: Iterable[tuple[Type, Type]]) -> None:
         """Switch to an instance of the model. `types` pairs each type of the encoding with its concrete type."""
         self._parameters = {
-            str(symbol): declared_parameters(model)[name].resolve(model.parameters_in_use)
+            str(symbol): declared_parameters(model)[name].resolve(model._meta.parameters_in_use)
             for name, symbol in self.world.params.symbols.items()
         }
         self._types, self._domains, pending = {}, {}, list(types)

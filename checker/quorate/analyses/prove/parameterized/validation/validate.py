@@ -193,8 +193,8 @@ class EncodingValidator:
     def _types(self) -> Iterator[tuple[Type, Type]]:
         general, concrete = self.solver.model, self.model
         yield from zip(self._kinds, (kind for _, kind in stored_variable_types(concrete)), strict=True)
-        yield from zip(general.types.values(), concrete.types.values(), strict=True)
-        for action, concrete_action in zip(general.actions, concrete.actions, strict=True):
+        yield from zip(general._meta.types.values(), concrete._meta.types.values(), strict=True)
+        for action, concrete_action in zip(general._meta.actions, concrete._meta.actions, strict=True):
             yield from zip(action.arguments.values(), concrete_action.arguments.values(), strict=True)
 
     def _cached(self, key: Any, make: Callable[[], Any]) -> Any:
@@ -295,7 +295,7 @@ class EncodingValidator:
     ) -> Iterator[tuple[str, TermNode, Any, Any]]:
         """Yield the variable, term, environment and native value of each scalar in the successor state."""
         assert step.state is not None
-        for index, (name, native) in enumerate(zip(self.model.variables, step.state._values, strict=True)):
+        for index, (name, native) in enumerate(zip(self.model._meta.variables, step.state._values, strict=True)):
             symbolic, old = encoded.after[index], None if state is None else state._values[index]
             if symbolic is self.solver.before[index] and native == old:
                 continue
@@ -320,7 +320,7 @@ class EncodingValidator:
         prop, solver, structure = self.solver.properties[goal], self.solver, self.structure
         is_step = prop.kind == "step_invariant"
         after = solver.before if action is None else solver.transition(action).after
-        native = holds_natively(prop, *map(self.model.at, (old, new) if is_step else (new,)))
+        native = holds_natively(prop, *map(self.model._interpreter.at, (old, new) if is_step else (new,)))
 
         def encode() -> TermNode:
             holds = (
