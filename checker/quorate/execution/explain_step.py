@@ -48,7 +48,7 @@ class Attempt:
 
 
 def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> Attempt:
-    """Execute one step natively. `arguments` and `before` come from `Model.choices`."""
+    """Execute one step natively. `arguments` and `before` come from `Interpreter.choices`."""
     shown = tuple((name, show_value(value)) for name, value in arguments.items())
     working = model._interpreter.begin_step(before, arguments)
     try:

@@ -22,7 +22,7 @@ def replace_require(body: Callable[..., None], replacement: Callable[..., None])
 
 def force_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> State | None:
     """Return the successor that a step would have without its guards, or None if it still fails. `arguments` and
-    `before` come from `Model.choices`."""
+    `before` come from `Interpreter.choices`."""
     working = model._interpreter.begin_step(before, arguments)
     try:
         replace_require(action.body, lambda *_: None)(working, **arguments)

@@ -224,32 +224,6 @@ class Model:
             # Only a fallback, because a model may define its own `enabled`.
             return self._enabled if name == "enabled" else self.__getattribute__(name)
 
-    # -- the former private methods, until their callers are rewritten
-
-    def _run_action(self, *arguments: Any) -> Any:
-        return self._interpreter.run_action(*arguments)
-
-    def _begin_step(self, *arguments: Any) -> Any:
-        return self._interpreter.begin_step(*arguments)
-
-    def _make_state(self, *arguments: Any) -> Any:
-        return self._interpreter.make_state(*arguments)
-
-    def _initial_value(self, *arguments: Any) -> Any:
-        return self._interpreter.initial_value(*arguments)
-
-    @classmethod
-    def _probabilistic_queries(cls, *arguments: Any) -> Any:
-        return cls._meta.probabilistic_queries(*arguments)
-
-    @classmethod
-    def _property_list(cls, *arguments: Any) -> Any:
-        return cls._meta.property_list(*arguments)
-
-    @classmethod
-    def _node_counts(cls, *arguments: Any) -> Any:
-        return cls._meta.node_counts(*arguments)
-
     # -- the API for users' scripts. A declaration of the same name replaces any of these, so Quorate never uses them.
 
     parameters_in_use: Mapping[str, Constant]

@@ -27,7 +27,7 @@ class Expression(metaclass=UsageHintMeta):
             self.name = name
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
-        return self if instance is None else self.resolve(instance.parameters_in_use)
+        return self if instance is None else self.resolve(instance._meta.parameters_in_use)
 
     def resolve(self, values: Mapping[str, Constant]) -> Any:
         """Evaluate the expression for the given parameter values."""

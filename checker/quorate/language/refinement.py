@@ -45,7 +45,7 @@ class Refinement(Property):
         """Instantiate the abstract model, copying the values of same-named parameters from the concrete `model`."""
         if isinstance(self.abstract, Model):
             return self.abstract
-        names = {*self.abstract.parameters(), *self.abstract._meta.node_counts()}
+        names = {*self.abstract._meta.parameters(), *self.abstract._meta.node_counts()}
         spec: Model = self.abstract(
             **{name: value for name, value in model._meta.parameters_in_use.items() if name in names}
         )

@@ -12,24 +12,35 @@ from quorate.language.source.locations import class_span, find_declaration
 SETTABLE_NAMES = {"properties", "lemmas", "expected", "fault_actions", "_failing", "_has_database", "_has_processes"}
 SETTABLE_NAMES |= {"_has_history", "_keeps_history", "_selected_lemmas", "_paused_timers"}
 """Attributes that a model may assign, but not to a variable, parameter, action or property."""
-SHADOWABLE_NAMES = {"declarations", "chance_questions", "declared_value", "idea"}
-"""Attributes added after the first release, which models may shadow so that older models keep working.
-
-Quorate reads none of them from a model, except `idea` if it is a string. New attributes must start with an underscore.
-"""
+_DECLARATIONS = (Declaration, Expression, ActionDeclaration, Property)
 
 
 def check_reserved_names(model: type, base: type) -> None:
-    """Raise a LoadError that lists every reserved attribute of `base` that `model` shadows."""
-    reserved = {name for name in (*vars(base), *base.__annotations__) if not is_dunder(name)}
-    kinds = Declaration | Expression | ActionDeclaration | Property
-    declared = [(name, value) for name, value in vars(model).items() if name in reserved - SHADOWABLE_NAMES]
-    shadowed = [name for name, value in declared if name not in SETTABLE_NAMES or isinstance(value, kinds)]
+    """Raise a LoadError that lists every reserved attribute of `base` that `model` shadows.
+
+    The private attributes and the settings are reserved. Quorate does not use the others, so a model may declare them.
+    """
+    attributes = {name for name in (*vars(base), *base.__annotations__) if not is_dunder(name)}
+    reserved = {name for name in attributes if name.startswith("_") or name in SETTABLE_NAMES}
+    declared = [(name, value) for name, value in vars(model).items() if name in reserved]
+    shadowed = [name for name, value in declared if name not in SETTABLE_NAMES or isinstance(value, _DECLARATIONS)]
     if shadowed:
         message = f"{model.__name__} declares {', '.join(shadowed)}, which Model reserves"
         needs_list = shadowed[0] in ("properties", "lemmas") and isinstance(vars(model)[shadowed[0]], Property)
         hint = f"{shadowed[0]} is a list: write {shadowed[0]} = [...]" if needs_list else "choose another name"
         raise error_at(model, "Q007", message, shadowed[0], hint)
+    _check_late_mixins(model, base)
+
+
+def _check_late_mixins(model: type, base: type) -> None:
+    """Raise LoadError if an attribute of `base` hides a declaration of a mixin that follows it in the MRO."""
+    position = model.__mro__.index(base)
+    redeclared = {name for owner in model.__mro__[:position] for name in vars(owner)}
+    for mixin in model.__mro__[position + 1 :]:
+        for name, value in vars(mixin).items():
+            if name in vars(base) and name not in redeclared and isinstance(value, _DECLARATIONS):
+                message = f"Model.{name} hides the declaration of {name} in {mixin.__name__}"
+                raise error_at(model, "Q007", message, None, f"list {mixin.__name__} first among the base classes")
 
 
 def error_at(model: type, code: str, message: str, name: str | None, hint: str) -> LoadError:

@@ -1,6 +1,6 @@
 """Step-by-step exploration of a model in native Python: follow a path, and list the enabled and disabled steps.
 
-A path is a tuple of indices: the first selects an initial state, and each later one an entry of `Model.transitions`.
+A path is a tuple of indices: the first selects an initial state, and each later one a transition of the interpreter.
 """
 
 from __future__ import annotations

@@ -24,8 +24,8 @@ def test_variables_may_be_named_read_and_write():
     assert (step.state.read, step.state.write) == (1, 1)
 
 
-@pytest.mark.parametrize("name", ["successors", "properties", "types", "parameters", "at"])
-def test_variable_that_shadows_a_model_attribute_is_rejected(name):
+@pytest.mark.parametrize("name", ["properties", "lemmas", "expected", "fault_actions", "_meta", "_interpreter"])
+def test_variable_that_shadows_a_setting_or_private_attribute_is_rejected(name):
     with pytest.raises(LoadError, match=name):
         type("Clashing", (Model,), {name: Int(0, 1, init=0)})
 
@@ -45,10 +45,19 @@ def test_invalid_properties_params_and_initial_values_are_rejected():
         unfit().initial_states()
 
 
-@pytest.mark.parametrize("name", ["at", "lookup"])
-def test_helper_that_shadows_a_model_method_is_rejected(name):
-    with pytest.raises(LoadError, match=name):
-        type("Clashing", (Reading,), {name: lambda self, i: i})
+@pytest.mark.parametrize("name", ["at", "lookup", "types", "model_properties"])
+def test_helper_replaces_only_the_model_attribute_of_its_name(name):
+    model = type("Helping", (Reading,), {name: lambda self, i: i + 1})()
+    assert getattr(model, name)(1) == 2
+    [start] = model.initial_states()
+    assert [step.action for step in model.successors(start)] == ["turn"]
+
+
+def test_declaration_that_model_would_hide_in_a_mixin_is_rejected():
+    mixin = type("Ring", (), {"successors": Int(0, 1, init=0)})
+    with pytest.raises(LoadError, match="hides the declaration of successors"):
+        type("Late", (Reading, mixin), {})
+    assert "successors" in type("Early", (mixin, Reading), {})().variables
 
 
 @pytest.mark.parametrize("name", ["__init__", "__getattribute__", "__setattr__"])

@@ -75,11 +75,12 @@ class Counter(Model):
     Entry(
         "Q007",
         "reserved name",
-        "`Model` already has this attribute. Rename the declaration.",
+        "`properties`, `lemmas`, `expected` and `fault_actions` configure a model, and some names that start with an "
+        "underscore belong to Quorate. Rename the declaration.",
         """\
 class Counter(Model):
-    types = Int(0, 2, init=0)
-    #       ^^^^^^^^^^^^^^^^^
+    expected = Int(0, 2, init=0)
+    #          ^^^^^^^^^^^^^^^^^
     n = Int(0, 2, init=0)
 """,
     ),

@@ -15,6 +15,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit, InternalError
 from quorate.host.deadline import Deadline, check_deadline
+from quorate.language.interpreter import Interpreter
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
@@ -77,13 +78,13 @@ def test_audit_agrees_with_correct_search():
 
 
 def test_ctrl_c_interrupts_native_audit(monkeypatch):
-    steps = Clock.transitions
+    steps = Interpreter.transitions
 
     def pressed(self, state, **options):
         signal.raise_signal(signal.SIGINT)
         return steps(self, state, **options)
 
-    monkeypatch.setattr(Clock, "transitions", pressed)
+    monkeypatch.setattr(Interpreter, "transitions", pressed)
     result = quorate.check(Clock(), audit=True)
     assert (result.exit_code, result.verdict.cause) == (Exit.INCONCLUSIVE, "interrupted")
 
@@ -103,7 +104,7 @@ def test_audit_respects_time_limit(monkeypatch):
         while True:
             check_deadline()
 
-    monkeypatch.setattr(Clock, "transitions", without_an_end)
+    monkeypatch.setattr(Interpreter, "transitions", without_an_end)
     result = quorate.check(Clock(), audit=True, max_time=0.5)
     assert (result.exit_code, result.verdict.cause) == (Exit.INCONCLUSIVE, "time")
 
