@@ -19,6 +19,7 @@ from quorate.compiler.lint_timers import crashed_timer_warnings
 from quorate.compiler.never_enabled import unsatisfiable_guards
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
+from quorate.language.call_graph import CallGraph
 from quorate.language.generated_steps import is_possible_step, step_label
 from quorate.language.loading.finder import find_models
 from quorate.language.model import Model, user_classes, with_history
@@ -119,7 +120,7 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
         full = compile_model(with_history(model), ())
         names = {full.variables[index][0] for index in read_set(full.actions)}
         reads |= {index for index, name in enumerate(model._meta.variables) if name in names}
-    query_names = {name for function in _probability_functions(model) for name in referenced_names(function.__code__)}
+    query_names = CallGraph(type(model)).names(_probability_functions(model))
     for index, (name, kind) in enumerate(model._meta.variables.items()):
         # A variable that only @init sets is a constant within each execution.
         set_by_init = model._declared[name].init is ...
@@ -183,6 +184,10 @@ def _uncalled_methods(model: Model) -> list[FunctionType]:
     # A model need not use every operation of `linearizable`.
     used |= getattr(type(model), "_linearizability_members", {}).keys()
     uncalled = [m for m in methods if m.__name__ not in used and getattr(type(model), m.__name__, None) is m]
+    if uncalled:
+        # Module-level functions may call the rest. Following them parses source, which most checks can skip.
+        called = CallGraph(type(model), is_conservative=True).names(functions)
+        uncalled = [method for method in uncalled if method.__name__ not in called]
     return sorted(uncalled, key=lambda method: method.__name__)
 
 

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-import ast
-import types
-from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 
-from quorate.compiler.source import SourceCache, SourceFunction
-from quorate.data.errors import LoadError
 from quorate.data.trace import Trace
+from quorate.language.actions import ActionDeclaration
+from quorate.language.call_graph import CallGraph
 from quorate.language.diagram_variables import diagram_variables
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -35,36 +31,7 @@ def with_property_info(trace: Trace, model: Model) -> Trace:
 
 def variables_read(prop: Property, model: Model) -> tuple[str, ...]:
     """Return the state variables that a property reads, directly or through helpers."""
-    sources, names = SourceCache(), set[str]()
-    # Without readable source, no variables are highlighted.
-    with suppress(LoadError):
-        for condition in prop.conditions or (prop.predicate,):
-            function = sources.function(condition)
-            names.update(_attributes_read(function, set(function.parameters), model, sources, set()))
+    # A property names an action only in `enabled`, which does not run the action's body.
+    calls = CallGraph(type(model), skip=(ActionDeclaration,))
+    names = calls.model_attributes(prop.conditions, model_count=2 if prop.kind == "step_invariant" else 1)
     return tuple(name for name in model._meta.variables if name in names)
-
-
-def _attributes_read(
-    function: SourceFunction, model_params: set[str], model: Model, sources: SourceCache, seen: set[types.FunctionType]
-) -> Iterator[str]:
-    """Yield the attributes that a function and its helpers read from the parameters that hold the model."""
-    if function.code in seen:
-        return
-    seen.add(function.code)
-    for node in function.nodes:
-        match node:
-            case ast.Attribute(value=ast.Name(id=owner), attr=name) if owner in model_params:
-                helper = getattr(type(model), name, None)
-                if isinstance(helper, types.FunctionType):
-                    callee = sources.function(helper)
-                    yield from _attributes_read(callee, {*callee.parameters[:1]}, model, sources, seen)
-                else:
-                    yield name
-            case ast.Call(func=ast.Name(id=name), args=arguments):
-                helper = function.code.__globals__.get(name)
-                positions = [
-                    i for i, arg in enumerate(arguments) if isinstance(arg, ast.Name) and arg.id in model_params
-                ]
-                if positions and isinstance(helper, types.FunctionType):
-                    callee = sources.function(helper)
-                    yield from _attributes_read(callee, {callee.parameters[i] for i in positions}, model, sources, seen)

@@ -16,6 +16,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
+from quorate.language.call_graph import CallGraph
 from quorate.language.collections import Map, set_type
 from quorate.language.declarations import (
     MAX_SIZE,
@@ -32,7 +33,7 @@ from quorate.language.declarations import (
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property, reachable
 from quorate.language.reserved_names import error_at
-from quorate.language.source.parse_cache import find_function_def, referenced_names
+from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform import linearizability_templates as templates
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.modules import GeneratedModule
@@ -290,20 +291,6 @@ def _compile_apply(model: Any, declared: FunctionType) -> FunctionType:
 
 
 def _variables_read(model: Any, function: FunctionType) -> list[str]:
-    """List the state variables that a function or its helpers read from their first parameter, the model."""
-    functions, variables = [function], []
-    for current in functions:  # the list grows
-        tree = find_function_def(current)
-        parameters = set(current.__code__.co_varnames[:1])
-        for node in ast.walk(tree) if tree else ():
-            if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id in parameters:
-                member = model._meta.lookup(node.attr)
-                variables += [node.attr] if isinstance(member, Declaration) and member.is_variable else []
-        for name in referenced_names(current.__code__):
-            for helper in (
-                getattr(model._meta.lookup(name), "fget", model._meta.lookup(name)),
-                current.__globals__.get(name),
-            ):
-                if isinstance(helper, FunctionType) and helper not in functions:
-                    functions.append(helper)
-    return variables
+    """List the state variables that a function or its helpers read from the model."""
+    variables = {name for name, declared in model._declarations(Declaration).items() if declared.is_variable}
+    return [name for name in CallGraph(model).model_attributes([function]) if name in variables]

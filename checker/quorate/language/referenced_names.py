@@ -2,31 +2,23 @@
 
 from __future__ import annotations
 
-from types import FunctionType
-
 from quorate.language.actions import ActionDeclaration
+from quorate.language.call_graph import CallGraph, method_function
 from quorate.language.database.declarations import Transaction
 from quorate.language.model import Model
-from quorate.language.source.parse_cache import referenced_names
 
 
 def names_used_by_actions(model: type[Model]) -> set[str]:
     """Return the names of all actions and transactions, and every name that they use through any chain of methods."""
-    pending = [
+    members = [(name, member) for owner in model._declaring_classes() for name, member in vars(owner).items()]
+    actions = {
         name
-        for owner in model.__mro__
-        for name in vars(owner)
-        if isinstance(model._meta.lookup(name), ActionDeclaration) or isinstance(vars(owner)[name], Transaction)
+        for name, member in members
+        if isinstance(model._meta.lookup(name), ActionDeclaration) or isinstance(member, Transaction)
+    }
+    bodies = [
+        member.body if isinstance(member, Transaction) else method_function(member)
+        for name, member in members
+        if name in actions
     ]
-    used: set[str] = set()
-    while pending:
-        name = pending.pop()
-        if name in used:
-            continue
-        used.add(name)
-        for owner in model.__mro__:
-            function = vars(owner).get(name)
-            body = function.body if isinstance(function, ActionDeclaration | Transaction) else function
-            if isinstance(body, FunctionType) and owner is not Model:
-                pending += referenced_names(body.__code__)
-    return used
+    return actions | CallGraph(model, is_conservative=True).names(bodies)

@@ -8,13 +8,14 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.call_graph import CallGraph
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
-from quorate.language.source.parse_cache import calls_super, referenced_names
+from quorate.language.source.parse_cache import calls_super
 from quorate.language.transform import timer_templates as templates
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.syntax import attribute, call, disjunction, generator, load, parenthesize, subscript
@@ -75,7 +76,7 @@ def _check_handwritten_tick(model: Any, first_owner: type, owner: type) -> None:
     is_changed = all(timers != timer_variables(base) for base in model.__bases__)
     if isinstance(body, FunctionType) and hasattr(owner, "_declarations") and not calls_super(body):
         # Another base may have brought timers that this `tick` was not written for.
-        is_changed |= bool(timers.keys() - timer_variables(owner).keys() - _names_used(model, body))
+        is_changed |= bool(timers.keys() - timer_variables(owner).keys() - CallGraph(model).names([body]))
     if is_changed:
         message = f"{model.__name__} changes the timers but inherits the handwritten {owner.__name__}.{TICK}"
         raise error_at(model, "Q019", message, None, hint)
@@ -84,20 +85,11 @@ def _check_handwritten_tick(model: Any, first_owner: type, owner: type) -> None:
 def _check_process_labels(model: Any) -> None:
     """Raise LoadError if a process takes the name `tick` for a step that has nothing to do with the timers."""
     for name, process in model._declarations(Process).items():
-        if TICK in process.steps and _names_used(model, process.steps[TICK]).isdisjoint(timer_variables(model)):
+        if TICK not in process.steps:
+            continue
+        if CallGraph(model).names([process.steps[TICK]]).isdisjoint(timer_variables(model)):
             message = f"the step {TICK} of {name} would replace the action that advances the timers"
             raise error_at(model, "Q019", message, name, f"choose another label, such as {name}_{TICK}")
-
-
-def _names_used(model: Any, method: FunctionType) -> set[str]:
-    """Return the attribute and global names that a method uses, directly or in the helper methods that it calls."""
-    names: set[str] = set()
-    pending = [method]
-    while pending:
-        new_names = referenced_names(pending.pop().__code__) - names
-        names |= new_names
-        pending += [member for name in new_names if isinstance(member := getattr(model, name, None), FunctionType)]
-    return names
 
 
 def is_generated_tick(member: object) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import functools
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from types import FunctionType
 from typing import Any
@@ -20,15 +20,14 @@ from quorate.analyses.repair.edits import (
 )
 from quorate.analyses.repair.process_steps import editable_steps
 from quorate.compiler.source import SourceCache
-from quorate.data.errors import LoadError
 from quorate.language.actions import ActionDeclaration
+from quorate.language.call_graph import CallGraph
 from quorate.language.declarations import Declaration
 from quorate.language.faults.injection import with_faults
 from quorate.language.model import Model, derive_model
 from quorate.language.processes.declarations import Process
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.locations import find_declaration
-from quorate.language.source.parse_cache import referenced_names
 
 
 class RepairTarget:
@@ -69,18 +68,9 @@ class RepairTarget:
     @functools.cached_property
     def names_used_by_properties(self) -> frozenset[str]:
         """The model attributes that the properties use, directly or through helper methods."""
-        names = set[str]()
-        todo = [
-            name for prop in self.cls._meta.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)
-        ]
-        while todo:
-            name = todo.pop()
-            if name not in names:
-                names.add(name)
-                helper = self.cls._meta.lookup(name)
-                if isinstance(helper, FunctionType):
-                    todo += _attrs_read(helper, 1)
-        return frozenset(names)
+        conditions = [condition for prop in self.cls._meta.model_properties() for condition in prop.conditions]
+        # A step invariant takes two models. An action that is passed to `enabled` is no part of the property.
+        return frozenset(CallGraph(self.cls, skip=(ActionDeclaration,)).model_attributes(conditions, model_count=2))
 
     @functools.cached_property
     def property_helpers(self) -> frozenset[str]:
@@ -124,13 +114,3 @@ class RepairTarget:
         for name, process in self.processes.items():
             methods |= {step.name: step for step in editable_steps(self.cls, self.cls._meta.lookup(name), process)}
         return methods
-
-
-def _attrs_read(function: Callable[..., Any], model_count: int) -> set[str]:
-    """Return the attributes read from a function's first `model_count` arguments, or all names if it has no source."""
-    try:
-        source = SourceCache().function(function)
-    except LoadError:
-        return referenced_names(function.__code__)
-    reads = (node for node in source.nodes if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name))
-    return {node.attr for node in reads if node.value.id in source.parameters[:model_count]}  # type: ignore[attr-defined]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import ast
 
-from quorate.language.history.effects import method_function, reachable_nodes
+from quorate.language.call_graph import CallGraph, method_function
 from quorate.language.model import Model
 from quorate.language.reserved_names import error_at
 from quorate.language.timers import TICK, any_timer_of_node, generate_tick, is_generated_tick, timer_variables
@@ -56,7 +56,7 @@ class PausedTimers:
         actor = self._tick_actor()
         mentions: list[ast.Attribute] = []
         own_entries: list[ast.expr] = []
-        for function, node in reachable_nodes(self.model, [tick]):
+        for function, node in CallGraph(self.model, is_conservative=True).nodes([tick]):
             match node:
                 case ast.Attribute(attr=name) if name in self.names and function not in generated:
                     mentions.append(node)

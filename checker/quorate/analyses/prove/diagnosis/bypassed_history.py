@@ -18,11 +18,9 @@ from quorate.data.errors import Span
 from quorate.data.obligations import BypassedUpdate
 from quorate.data.trace import Trace
 from quorate.execution.state_estimation import find_step_between
+from quorate.language.call_graph import CallGraph, function_tree, method_function
 from quorate.language.history.effects import (
-    function_tree,
     history_variables,
-    method_function,
-    reachable_nodes,
     written_variable,
 )
 from quorate.language.model import Model
@@ -76,10 +74,11 @@ def _hooks_of(model: Model, lemma: Property) -> Iterator[_Hook]:
     """Yield the methods that update a history variable which `lemma` reads."""
     cls = type(model)
     history = history_variables(cls)
-    read = {node.attr for _, node in reachable_nodes(cls, lemma.functions) if isinstance(node, ast.Attribute)}
+    calls = CallGraph(cls, is_conservative=True)
+    read = {node.attr for _, node in calls.nodes(lemma.functions) if isinstance(node, ast.Attribute)}
     for function, tree in _methods(model):
         for name in sorted(history & read & set(map(written_variable, ast.walk(tree)))):
-            written = {written_variable(node) for _, node in reachable_nodes(cls, [function])}
+            written = {written_variable(node) for _, node in calls.nodes([function])}
             yield _Hook(function, name, frozenset(model._meta.variables.keys() & written - history))
 
 

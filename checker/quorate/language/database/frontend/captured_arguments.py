@@ -10,14 +10,13 @@ from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
+from quorate.language.call_graph import CallGraph, method_function
 from quorate.language.collections import Map
 from quorate.language.database.conditions import reads_row
 from quorate.language.database.frontend import templates
 from quorate.language.database.frontend.live_locals import LocalPromoted, TransactionMethod
-from quorate.language.database.frontend.method_scope import visible_names
 from quorate.language.database.queries import LiveLocal, TableQuery
 from quorate.language.declarations import Declaration
-from quorate.language.source.parse_cache import referenced_names
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import UNSET
@@ -69,22 +68,14 @@ class _Capturer(ast.NodeTransformer):
                 members = [vars(base).get(name) for base in scope.owner.__mro__]
             case _:
                 return
-        if read := min(self._state_read_by(members), default=None):
+        helpers = [member for member in members if isinstance(member, FunctionType | property)]
+        if read := min(self._state_read_by(helpers), default=None):
             raise self._reread_error(node, read)
 
     def _state_read_by(self, members: list[Any]) -> Iterator[str]:
         """Yield the state variables that some methods or properties may read, directly or through other functions."""
-        scope, seen = self.method.scope, set[FunctionType]()
-        while members:
-            member = members.pop()
-            function = member.fget if isinstance(member, property) else member
-            if not isinstance(function, FunctionType) or function in seen:
-                continue
-            seen.add(function)
-            for name in referenced_names(function.__code__):
-                members += [visible_names(function).get(name), *(vars(base).get(name) for base in scope.owner.__mro__)]
-                if name in self.method.tables or self._is_variable(name):
-                    yield name
+        names = CallGraph(self.method.scope.owner, is_conservative=True).names(map(method_function, members))
+        return (name for name in names if name in self.method.tables or self._is_variable(name))
 
     def _reread_error(self, helper: ast.expr, read: str) -> TransformError:
         name = ast.unparse(helper).rpartition(".")[2]

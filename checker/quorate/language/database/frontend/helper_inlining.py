@@ -12,11 +12,14 @@ from dataclasses import dataclass
 from types import FunctionType
 from typing import Any
 
+from quorate.language.actions import ActionDeclaration
+from quorate.language.call_graph import CallGraph
 from quorate.language.database.declarations import Database
 from quorate.language.database.frontend.method_scope import UNKNOWN, MethodScope, visible_names
 from quorate.language.database.frontend.query_parser import QueryParser
 from quorate.language.database.queries import KEYWORDS
 from quorate.language.params import Expression
+from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.text_templates import parse_expr
 
@@ -44,20 +47,9 @@ def runs_statements(owner: type, function: FunctionType, tables: Container[str])
 
 
 def reachable_methods(owner: type, function: FunctionType) -> list[FunctionType]:
-    """Return a method and the methods that it may call, directly or not."""
-    reached = [function]
-    for caller in reached:
-        tree = find_function_def(caller)
-        for node in ast.walk(tree) if tree is not None else ():
-            match node:
-                case ast.Attribute(ast.Name(receiver), name) if (receiver,) == caller.__code__.co_varnames[:1]:
-                    callees = [inspect.getattr_static(owner, name, None)]
-                case ast.Attribute(ast.Call(ast.Name("super")), name):
-                    callees = [vars(base).get(name) for base in owner.__mro__]
-                case _:
-                    continue
-            reached += [callee for callee in callees if isinstance(callee, FunctionType) and callee not in reached]
-    return reached
+    """Return a method and the helpers that it may call, directly or not."""
+    # The queries of actions and properties are handled where those are declared.
+    return CallGraph(owner, skip=(ActionDeclaration, Property)).reachable([function])
 
 
 def _uses_query_api(owner: type, function: FunctionType, tables: Container[str]) -> bool:
@@ -113,7 +105,10 @@ class QueryHelperInliner:
         if not isinstance(helper, FunctionType):
             return None
         for function in reachable_methods(owner, helper):
-            self.scope.inlined[function.__name__] = inspect.getattr_static(owner, function.__name__, None)
+            member = inspect.getattr_static(owner, function.__name__, None)
+            # Only methods are inlined, so a subclass can override the rest without new steps.
+            if member is not None and not isinstance(member, property | staticmethod):
+                self.scope.inlined[function.__name__] = member
         self.scope.inlined[name] = inspect.getattr_static(owner, name, None)
         return helper if runs_statements(owner, helper, self.parser.tables) else None
 

@@ -1,0 +1,181 @@
+"""The call graph of a model class: the helpers that a method may run, according to its source.
+
+A function counts as called wherever it is mentioned. That also covers a `@property`, and a helper that is passed on.
+"""
+
+from __future__ import annotations
+
+import ast
+import os
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from types import FunctionType
+from typing import Any
+
+from quorate.language.actions import ActionDeclaration
+from quorate.language.properties.base import Property
+from quorate.language.source.parse_cache import find_function_def, referenced_names
+from quorate.language.transform.generated_functions import generated_tree
+
+_QUORATE_DIR = f"{Path(__file__).parents[1]}{os.sep}"
+
+_Activation = tuple[FunctionType, frozenset[str]]
+"""A function, and the names of its parameters that hold the model."""
+
+
+def method_function(member: Any) -> FunctionType | None:
+    """Return the function behind a class attribute, or None if there is none."""
+    match member:
+        case ActionDeclaration():
+            member = member.body
+        case Property():
+            member = member.predicate
+        case staticmethod():
+            member = member.__func__
+        case property():
+            member = member.fget
+    return member if isinstance(member, FunctionType) else None
+
+
+def function_tree(function: FunctionType) -> ast.FunctionDef | None:
+    """Return a function's syntax tree, or None if its source is unavailable."""
+    return generated_tree(function) or find_function_def(function)
+
+
+class CallGraph:
+    """The calls among the methods of a model class and the module-level functions that they use.
+
+    By default, calls resolve as in Python: the graph tracks which parameters hold the model, and a method has the one
+    definition that the MRO selects. If `is_conservative`, any local may hold the model and every definition of a method
+    may run, so the answer also holds for the base classes. Attributes of the types in `skip` are not followed.
+    """
+
+    def __init__(self, model: Any, *, is_conservative: bool = False, skip: tuple[type, ...] = ()) -> None:
+        self.classes: list[type] = model._declaring_classes()
+        self.is_conservative = is_conservative
+        self.skip = skip
+
+    def reachable(self, roots: Iterable[Any]) -> list[FunctionType]:
+        """Return the functions among `roots`, followed by those that they may run, in breadth-first order."""
+        return list(dict.fromkeys(function for (function, _), _ in self._traverse(roots)))
+
+    def nodes(self, roots: Iterable[Any]) -> Iterator[tuple[FunctionType, ast.AST]]:
+        """Yield each syntax node of the reachable functions, paired with its function."""
+        return ((function, node) for (function, _), nodes in self._traverse(roots) for node in nodes)
+
+    def names(self, roots: Iterable[Any]) -> set[str]:
+        """Return all attribute and global names that the reachable functions use."""
+        return {name for function in self.reachable(roots) for name in referenced_names(function.__code__)}
+
+    def model_attributes(self, roots: Iterable[Any], *, model_count: int = 1) -> list[str]:
+        """List the model's attributes that the reachable functions use. A root takes `model_count` models first."""
+        attributes: dict[str, None] = {}
+        for (_, receivers), nodes in self._traverse(roots, model_count):
+            for node in nodes:
+                if isinstance(node, ast.Attribute) and (_is_name_in(node.value, receivers) or _is_super(node.value)):
+                    attributes[node.attr] = None
+        return list(attributes)
+
+    def callees(self, reference: ast.expr, caller: FunctionType) -> list[FunctionType]:
+        """Return the functions that a name or an attribute in the method `caller` may refer to."""
+        members = self._members(reference, caller, frozenset(_parameters(caller)[:1]))
+        return [function for member in members if (function := method_function(member)) is not None]
+
+    def _traverse(self, roots: Iterable[Any], model_count: int = 1) -> Iterator[tuple[_Activation, list[ast.AST]]]:
+        """Yield each reachable function with its syntax nodes, once for each way in which it receives the model."""
+        functions = (root for root in roots if isinstance(root, FunctionType))
+        queue = list(dict.fromkeys(self._activation(root, _parameters(root)[:model_count]) for root in functions))
+        seen = set(queue)
+        for caller, receivers in queue:  # the list grows
+            tree = function_tree(caller)
+            nodes = [] if tree is None else list(ast.walk(tree))
+            yield (caller, receivers), nodes
+            for callee in self._calls(nodes, caller, receivers):
+                # Quorate's own functions, such as `require`, run no helper.
+                if callee not in seen and not callee[0].__code__.co_filename.startswith(_QUORATE_DIR):
+                    seen.add(callee)
+                    queue.append(callee)
+
+    def _calls(self, nodes: list[ast.AST], caller: FunctionType, receivers: frozenset[str]) -> Iterator[_Activation]:
+        """Yield the functions that the syntax nodes of `caller` mention."""
+        calls = {node.func: node for node in nodes if isinstance(node, ast.Call)}
+        for node in nodes:
+            if not isinstance(node, ast.Name | ast.Attribute):
+                continue
+            for member in self._members(node, caller, receivers):
+                if (function := method_function(member)) is None:
+                    continue
+                # `self.helper(x)` passes the model implicitly, and `Base.helper(self, x)` does not.
+                is_on_model = isinstance(node, ast.Attribute) and _static_owner(node, caller) is None
+                bound_count = 1 if is_on_model and not isinstance(member, staticmethod) else 0
+                parameters = _parameters(function)
+                holders = list(parameters[:bound_count])
+                if node in calls:
+                    holders += _model_arguments(calls[node], parameters[bound_count:], receivers)
+                # A function that does not receive the model cannot use it.
+                if holders or self.is_conservative:
+                    yield self._activation(function, holders)
+
+    def _activation(self, function: FunctionType, holders: Iterable[str]) -> _Activation:
+        return function, frozenset(_parameters(function) if self.is_conservative else holders)
+
+    def _members(self, reference: ast.expr, caller: FunctionType, receivers: frozenset[str]) -> list[Any]:
+        """Return the globals or class attributes that an expression may denote."""
+        match reference:
+            case ast.Name(name):
+                members = [_global_value(caller, name)]
+            case ast.Attribute(_, name) if (owner := _static_owner(reference, caller)) is not None:
+                members = [getattr(owner, name, None)]
+            case ast.Attribute(value, name) if _is_super(value):
+                members = self._inherited(name, caller)
+            case ast.Attribute(ast.Name(local), name) if self.is_conservative or local in receivers:
+                definitions = _definitions(self.classes, name)
+                members = definitions if self.is_conservative else definitions[:1]
+            case _:
+                members = []
+        return [member for member in members if not isinstance(member, self.skip)]
+
+    def _inherited(self, name: str, caller: FunctionType) -> list[Any]:
+        """Return the definitions that `super().name` may denote in `caller`."""
+        owner = _global_value(caller, "__class__")
+        if self.is_conservative or owner not in self.classes:
+            return _definitions(self.classes, name)
+        return _definitions(self.classes[self.classes.index(owner) + 1 :], name)[:1]
+
+
+def _definitions(classes: list[type], name: str) -> list[Any]:
+    return [vars(owner)[name] for owner in classes if name in vars(owner)]
+
+
+def _parameters(function: FunctionType) -> tuple[str, ...]:
+    return function.__code__.co_varnames[: function.__code__.co_argcount]
+
+
+def _model_arguments(call: ast.Call, parameters: tuple[str, ...], receivers: frozenset[str]) -> list[str]:
+    """Return the parameters to which a call passes the model."""
+    bindings = [*zip(parameters, call.args, strict=False), *((item.arg, item.value) for item in call.keywords)]
+    return [name for name, value in bindings if name is not None and _is_name_in(value, receivers)]
+
+
+def _is_name_in(node: ast.expr, names: frozenset[str]) -> bool:
+    return isinstance(node, ast.Name) and node.id in names
+
+
+def _is_super(node: ast.expr) -> bool:
+    return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "super"
+
+
+def _static_owner(node: ast.Attribute, function: FunctionType) -> Any:
+    """Return the global, such as a module or a class, whose attribute `node` is, or None."""
+    return _global_value(function, node.value.id) if isinstance(node.value, ast.Name) else None
+
+
+def _global_value(function: FunctionType, name: str) -> Any:
+    """Return the value of a global or closure variable of `function`, or None if it has none yet."""
+    code = function.__code__
+    if name in code.co_freevars:
+        try:
+            return (function.__closure__ or ())[code.co_freevars.index(name)].cell_contents
+        except ValueError:
+            return None
+    return None if name in (*code.co_varnames, *code.co_cellvars) else function.__globals__.get(name)
