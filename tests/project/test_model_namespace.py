@@ -8,7 +8,6 @@ import pytest
 
 from quorate import Int, Model
 from quorate.language.reserved_names import SETTABLE_NAMES
-from quorate_reports.cli.main import main
 
 ROOT = Path(__file__).parents[2]
 
@@ -91,13 +90,13 @@ def test_names_include_the_interpreter_and_the_declarations():
     ("shadows", "command", "exit_code"),
     [*(("variables", *command) for command in COMMANDS), ("helpers", *COMMANDS[2])],
 )
-def test_model_that_declares_every_public_name_runs(tmp_path, monkeypatch, shadows, command, exit_code):
+def test_model_that_declares_every_public_name_runs(quorate, tmp_path, monkeypatch, shadows, command, exit_code):
     (tmp_path / "ring.py").write_text(SHADOWS[shadows], "utf-8")
     monkeypatch.chdir(tmp_path)
-    assert main(command.split()) == exit_code
+    outcome = quorate(*command.split())
+    assert outcome.code == exit_code, outcome.out + outcome.err
 
 
-@pytest.mark.slow
 def test_source_reads_no_public_attribute_of_a_model():
     """Cover the code that the commands above do not reach, as far as it names its models `model`."""
     uses = []

@@ -39,7 +39,7 @@ def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
     ]
     # Step invariants are not evaluated on every step, so their coverage is not tracked.
     property_sites = [
-        [site for _, site in condition_sites(prop.condition)] if prop.kind != "step_invariant" else []
+        [site for _, site in condition_sites(prop.condition)] if not prop.is_step_invariant else []
         for prop in system.properties
     ]
     for sites in (*action_sites, *property_sites):

@@ -462,6 +462,6 @@ def emit_entry_points(module: Module, system: ir.System, layout: StateLayout) ->
 
     expand(name="expand_canonical", strip=1, before_strip=emit_state_prologue)
     for index, prop in enumerate(system.properties):
-        if prop.kind != "step_invariant":
+        if not prop.is_step_invariant:
             plan = plans[len(system.actions) + index]
             PropertyCheckEmitter(module, system, layout, index, plan).emit_function()

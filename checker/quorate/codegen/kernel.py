@@ -76,8 +76,7 @@ class Kernel:
         self.expand_all, self.expand_canonical = entry("expand"), entry("expand_canonical")
         self.expand = [entry(f"expand_{k}") for k in range(len(self.system.actions))]
         self.check = [
-            None if prop.kind == "step_invariant" else entry(f"property_{k}")
-            for k, prop in enumerate(self.system.properties)
+            None if prop.is_step_invariant else entry(f"property_{k}") for k, prop in enumerate(self.system.properties)
         ]
 
 

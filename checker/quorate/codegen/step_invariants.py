@@ -162,7 +162,7 @@ def emit_step_invariants(module: Module, system: ir.System, layout: StateLayout)
     emitters = {
         index: StepInvariantEmitter(module, system, layout, index)
         for index, prop in enumerate(system.properties)
-        if prop.kind == "step_invariant"
+        if prop.is_step_invariant
     }
     emitted = []
     for index, emitter in emitters.items():

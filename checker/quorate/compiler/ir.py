@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from quorate.data.errors import Span
+from quorate.data.property_kinds import KindPredicates, PropertyKind
 from quorate.language.params import Expression
 from quorate.language.types import Type
 
@@ -301,11 +302,11 @@ class ActionIR:
 
 
 @dataclass(frozen=True)
-class PropertyIR:
-    """A property as a boolean expression. `kind` is as in `quorate.language.properties.base.Property`."""
+class PropertyIR(KindPredicates):
+    """A property as a boolean expression."""
 
     name: str
-    kind: str
+    kind: PropertyKind
     condition: Expr
     locals: tuple[Type, ...]
     doc: str = field(default="", compare=False, repr=False)
@@ -316,7 +317,7 @@ class TemporalIR:
     """A temporal property with its atomic state predicates, in the order of `Property.conditions`."""
 
     name: str
-    kind: str
+    kind: PropertyKind
     conditions: tuple[PropertyIR, ...]
 
 

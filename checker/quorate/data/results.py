@@ -9,6 +9,7 @@ from typing import Self, SupportsIndex, overload
 from quorate.data.errors import Diagnostic, Exit, Span, join_names
 from quorate.data.obligations import CompleteSearch, Diagnosis
 from quorate.data.proof_scope import ProofScope
+from quorate.data.property_kinds import PropertyKind, ResultKind
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
 from quorate.data.reasons.coverage_warnings import CoverageWarning
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
@@ -42,7 +43,7 @@ class PropertyResult:
     """
 
     name: str
-    kind: str
+    kind: ResultKind
     verdict: Verdict
     doc: str = ""
     in_time: HoldsBeforeCutoff | None = None
@@ -428,7 +429,7 @@ class SkippedProperty:
     """A liveness, refinement or reachability property, which `prove` skips because it cannot decide it."""
 
     name: str
-    kind: str
+    kind: PropertyKind
 
 
 @dataclass(frozen=True, repr=False)

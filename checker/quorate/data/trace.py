@@ -12,9 +12,10 @@ import builtins
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, TypeAlias, overload
+from typing import Any, TypeAlias, get_args, overload
 
 from quorate.data.errors import Span
+from quorate.data.property_kinds import TemporalKind, TraceKind
 from quorate.data.renderer_hook import Renderable, load_renderer
 from quorate.data.trace_values import FieldDict
 
@@ -23,15 +24,7 @@ StatePath: TypeAlias = tuple[str, ...]
 """A variable name followed by map keys, sequence indices (from 0) and field names, as in `("log", "s1", "0")`."""
 VERSION_COUNTER_PREFIX = "_given_"
 """The name prefix of the generated variables that count `Version` values."""
-TEMPORAL_KINDS = (
-    "eventually",
-    "always_eventually",
-    "eventually_always",
-    "leads_to",
-    "recoverable",
-    "temporal",
-    "refines",
-)
+TEMPORAL_KINDS: tuple[TemporalKind, ...] = get_args(TemporalKind)
 """The kinds of properties that depend on whole executions or on future reachability."""
 RECIPIENT_FIELDS = ("dst", "to", "receiver", "recipient", "target")
 """The message fields that may name the recipient."""
@@ -139,7 +132,7 @@ class Trace(Renderable, Sequence["Step"]):
 
     model: str
     parameters: Mapping[str, Data]
-    kind: str
+    kind: TraceKind
     property: str | None
     steps: tuple[StepData, ...]
     fault: Fault | None = None

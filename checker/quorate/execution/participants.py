@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
@@ -71,7 +72,7 @@ class Participants:
 
     def trace(
         self,
-        kind: str,
+        kind: TraceKind,
         name: str | None,
         run: Execution,
         fault: Fault | None = None,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from quorate.data.property_kinds import state_count
 from quorate.data.trace import Trace
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph
@@ -33,5 +34,5 @@ def variables_read(prop: Property, model: Model) -> tuple[str, ...]:
     """Return the state variables that a property reads, directly or through helpers."""
     # A property names an action only in `enabled`, which does not run the action's body.
     calls = CallGraph(type(model), skip=(ActionDeclaration,))
-    names = calls.model_attributes(prop.conditions, model_count=2 if prop.kind == "step_invariant" else 1)
+    names = calls.model_attributes(prop.conditions, model_count=state_count(prop.kind))
     return tuple(name for name in model._meta.variables if name in names)

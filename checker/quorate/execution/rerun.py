@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
+from quorate.data.property_kinds import TraceKind, is_ltl, state_count
 from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.conformance import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
@@ -129,7 +130,7 @@ class _Rerunner:
         """Return the state and step invariants to check after every step."""
         kind, name = self.recorded.kind, self.recorded.property
         if kind == "run" and name is None:
-            return [prop for prop in self.properties.values() if prop.kind in ("invariant", "step_invariant")]
+            return [prop for prop in self.properties.values() if prop.is_any_invariant]
         return [self._recorded_property()] if kind in ("invariant", "step_invariant") else []
 
     def _recorded_property(self) -> Property:
@@ -200,7 +201,7 @@ class _Rerunner:
         """Return the outcome for the first execution whose last state or step violates a watched invariant."""
         for run in runs:
             for prop in watched:
-                count = 2 if prop.kind == "step_invariant" else 1
+                count = state_count(prop.kind)
                 views = [self.model._interpreter.at(state) for state in run.last_states(count)]
                 if len(views) == count and not self._holds(run, prop, *views):
                     return Still(self.trace(run, prop.kind, prop.name, reason=explain_property(prop, *views)))
@@ -304,7 +305,7 @@ class _Rerunner:
         *before, last = (self.model._interpreter.at(state) for state in run.states)
         if prop.kind == "invariant" and not all(self._holds(run, prop, view) for view in before):
             return self._not_reproduced(run, reasons.PropertyFalseBeforeStep(prop.name))
-        views = (before[-1], last) if prop.kind == "step_invariant" else (last,)
+        views = (before[-1], last) if prop.is_step_invariant else (last,)
         if self._holds(run, prop, *views):
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "after the step"))
         # Only a proof can determine which of the other invariants may be assumed.
@@ -334,8 +335,7 @@ class _Rerunner:
     def _check_all_temporal(self, run: Execution) -> RerunOutcome:
         """Check every LTL property on a trace that names no property. Replay has already checked the invariants."""
         for prop in self.properties.values() if self.recorded.loop is not None else ():
-            is_ltl = prop.kind in TEMPORAL_KINDS and prop.kind not in ("recoverable", "refines")
-            if is_ltl and isinstance(outcome := self._check_lasso(prop, run), Still):
+            if is_ltl(prop.kind) and isinstance(outcome := self._check_lasso(prop, run), Still):
                 return outcome
         return self._not_reproduced(run, reasons.ViolatesNothing())
 
@@ -378,7 +378,7 @@ class _Rerunner:
     def trace(
         self,
         run: Execution,
-        kind: str,
+        kind: TraceKind,
         name: str | None,
         *,
         reason: Reason | None = None,

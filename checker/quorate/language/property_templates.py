@@ -16,6 +16,7 @@ from types import FunctionType
 from typing import Any, ParamSpec
 
 from quorate.data.errors import DeclarationError, Span
+from quorate.data.property_kinds import PropertyKind, state_count
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, unwrap_var
 from quorate.language.properties.base import Property
@@ -53,7 +54,7 @@ class TemplateProperty(Property):
     applied: dict[str, tuple[Takes, Any]]
     """The variable or method bound to each supplied parameter of the rule."""
 
-    def __init__(self, kind: str, rule: FunctionType, applied: dict[str, tuple[Takes, Any]]) -> None:
+    def __init__(self, kind: PropertyKind, rule: FunctionType, applied: dict[str, tuple[Takes, Any]]) -> None:
         vars(self).update(kind=kind, given=rule.__name__, rule=rule, applied=applied)
 
     def __set_name__(self, owner: type, name: str) -> None:
@@ -62,7 +63,7 @@ class TemplateProperty(Property):
     @functools.cached_property
     def predicate(self) -> Callable[..., bool]:
         """The predicate for the compiler, generated lazily because variables are unnamed until the class exists."""
-        states = ("old", "new") if self.kind == "step_invariant" else ("self",)
+        states = ("old", "new") if state_count(self.kind) == 2 else ("self",)
         variables = self.applied
         parameters = list(inspect.signature(self.rule).parameters.values())
         by_keyword = len(states) == 1 and any(
@@ -92,7 +93,7 @@ class TemplateProperty(Property):
         return Property(self.kind, predicate, given=self.name)
 
 
-def property_template(kind: str) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
+def property_template(kind: PropertyKind) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
     """Return a decorator that turns a rule into a template for properties of the given `kind`.
 
     Each parameter of the rule must be annotated with `Takes`. The first paragraph of the rule's docstring becomes the
@@ -124,7 +125,7 @@ def step_property_template(rule: Callable[[Any, Any], bool]) -> Callable[[Any], 
 
 
 def _instantiate_template(
-    kind: str, rule: Any, signature: inspect.Signature, args: tuple[Any, ...], kwargs: dict[str, Any]
+    kind: PropertyKind, rule: Any, signature: inspect.Signature, args: tuple[Any, ...], kwargs: dict[str, Any]
 ) -> Property:
     """Bind variables to a rule's parameters. Raise DeclarationError if their number or types do not match."""
     try:

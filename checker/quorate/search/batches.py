@@ -137,7 +137,7 @@ class ExpanderThread:
         self.job[Job.CAPACITY] = self.batches[0].capacity
         self.orbit_sizes = (ctypes.c_uint64 * (BLOCK_SIZE if canonicalizer is not None else 0))()
         self.job[Job.ORBIT_SIZES] = ctypes.addressof(self.orbit_sizes)
-        step_invariants = sum(prop.kind == "step_invariant" for prop in kernel.system.properties)
+        step_invariants = sum(prop.is_step_invariant for prop in kernel.system.properties)
         self.stutter_results = (ctypes.c_uint8 * (STRIP * step_invariants))()
         self.job[Job.STUTTER] = ctypes.addressof(self.stutter_results)
 

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job, TooManyPermutations
+from quorate.data.property_kinds import KindPredicates, ViolationKind
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress, Symmetry
 from quorate.host.deadline import Deadline
@@ -36,14 +37,14 @@ LONG_SEARCH_SECONDS = 0.3
 
 
 @dataclass(frozen=True)
-class Violation:
+class Violation(KindPredicates):
     """A failure found by the search, with the ID of its state and the index of the property involved, if any.
 
-    `kind` is "invariant", "step_invariant", "fault" or "deadlock". `action` is the index of the failing action,
-    `successor` the packed target of a violating step, and `site` the site of a runtime error.
+    `action` is the index of the failing action, `successor` the packed target of a violating step, and `site` the site
+    of a runtime error.
     """
 
-    kind: str
+    kind: ViolationKind
     state: int
     property: int | None = None
     action: int | None = None

@@ -59,7 +59,7 @@ class InterpretedSearch:
         self.model, self.max_states, self.interrupted = model, max_states, interrupted
         declared = model._meta.model_properties()
         self.invariants = [prop for prop in declared if prop.kind == "invariant"]
-        self.step_invariants = [prop for prop in declared if prop.kind == "step_invariant"]
+        self.step_invariants = [prop for prop in declared if prop.is_step_invariant]
         self.graph = InterpretedGraph()
         self._steps_cache: dict[State, tuple[Transition, ...]] = {}
 

@@ -9,9 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from itertools import pairwise
+from typing import assert_never
 
 from quorate.codegen.kernel import Kernel
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
 from quorate.execution.explain_property import explain_property
@@ -37,7 +39,7 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
                 fault = attempt_step(model, action, arguments, before).fault
                 if fault is not None:
                     return fault
-    step_invariants = [prop for prop in properties if prop.kind == "step_invariant"]
+    step_invariants = [prop for prop in properties if prop.is_step_invariant]
     for step in model._interpreter.transitions(old, only=name):
         if step.state is None:
             continue
@@ -74,13 +76,17 @@ class TraceReplayer:
                 if any(True for _ in self.model._interpreter.transitions(path[-1])):
                     raise self.mismatch("a state is a deadlock in the kernel, but has a successor in Python")
                 return self.build_trace("deadlock", None, path)
-            case _:
+            case "fault":
                 return self._fault_trace(violation, path)
+            case "reachable":
+                raise self.mismatch("a witness was reported as a violation")
+            case unknown:
+                assert_never(unknown)
 
     def _invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
         prop = self._property_of(violation)
         views = [self.model._interpreter.at(path[-1])]
-        if violation.kind == "step_invariant":
+        if violation.is_step_invariant:
             assert violation.successor is not None
             is_reduced = self.search.canonicalizer or path[-1]._has_versions
             path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
@@ -155,7 +161,12 @@ class TraceReplayer:
         return self.kernel.codec.decode(words, self.model._meta.variables)
 
     def build_trace(
-        self, kind: str, name: str | None, path: list[State], fault: Fault | None = None, reason: Reason | None = None
+        self,
+        kind: TraceKind,
+        name: str | None,
+        path: list[State],
+        fault: Fault | None = None,
+        reason: Reason | None = None,
     ) -> Trace:
         return self.participants.trace(kind, name, self.replay_path(path), fault, reason)
 

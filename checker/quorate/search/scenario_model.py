@@ -114,8 +114,8 @@ class ScenarioModelBuilder:
             parts: dict[str, Any] = {"NAME": f"{name}_behind_{index}", "PROGRESS": name, "PREDICATE": predicate}
             if prop.kind == "reachable":
                 yield templates.reached_at_end.function(END=end, **parts)
-            elif prop.kind in ("invariant", "step_invariant"):
-                states = ("old", "new") if prop.kind == "step_invariant" else ("new",)
+            elif prop.is_any_invariant:
+                states = ("old", "new") if prop.is_step_invariant else ("new",)
                 yield templates.holds_at_end.function(END=end, STATES=states, **parts)
             else:
                 raise ParameterError(

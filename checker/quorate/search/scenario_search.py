@@ -177,7 +177,7 @@ class ScenarioRestriction:
         """Return the prefix of a trace of `model` that ends where `prop` is violated or, for a goal, reached."""
         full, model = self.strip_trace(trace), self.original
         views = [model._interpreter.at(model._interpreter.state_from_data(step.state)) for step in full.steps]
-        if prop.kind == "step_invariant":
+        if prop.is_step_invariant:
             last, deciding = len(views) - 1, views[-2:]
         else:
             wanted = prop.kind == "reachable"

@@ -282,7 +282,7 @@ class CheckResultBuilder:
             if trace.kind == "deadlock":
                 if not any(result.kind == "deadlock" for result in implicit):
                     implicit.append(_deadlock_result(Violated(trace)))
-            elif violation.kind in ("invariant", "step_invariant"):
+            elif violation.is_any_invariant:
                 violations[violation.property] = Violated(trace)
             else:
                 implicit.append(fault_result(trace))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from quorate.data.property_kinds import PropertyKind, is_ltl
 from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous
@@ -13,9 +14,9 @@ from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import first_paragraph, format_fairness, verdict_style
 
-REACHABILITY_KINDS = ("reachable", "recoverable")
+REACHABILITY_KINDS: tuple[PropertyKind, ...] = ("reachable", "recoverable")
 """The property kinds that test whether a state can be reached. They guarantee nothing about all executions."""
-LIVENESS_KINDS = tuple(kind for kind in TEMPORAL_KINDS if kind not in ("recoverable", "refines"))
+LIVENESS_KINDS = tuple(kind for kind in TEMPORAL_KINDS if is_ltl(kind))
 NOT_APPLICABLE_REASON = "trivially true with these parameters"
 MIN_SUMMARY_WIDTH = 16
 """A property's docstring is omitted if fewer columns than this remain for it."""
@@ -35,7 +36,7 @@ class PropertyGroup:
 def group_properties(properties: Sequence[PropertyResult]) -> list[PropertyGroup]:
     """Return the non-empty groups. Step invariants, assertions and deadlock freedom count as invariants."""
 
-    def select(kinds: Sequence[str]) -> tuple[PropertyResult, ...]:
+    def select(kinds: Sequence[PropertyKind]) -> tuple[PropertyResult, ...]:
         return tuple(prop for prop in properties if prop.kind in kinds)
 
     invariants = tuple(prop for prop in properties if prop.kind not in (*TEMPORAL_KINDS, *REACHABILITY_KINDS))

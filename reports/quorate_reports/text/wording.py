@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
+from quorate.data.property_kinds import TraceKind
 from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import Symmetry, UncaughtError, Walks
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Trace
@@ -26,7 +27,7 @@ from quorate_reports.text.console import BAD, DIM, GOOD, WARN
 from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_call, format_parameters, printable
 
-WITNESS_KINDS = ("reachable", "run")
+WITNESS_KINDS: tuple[TraceKind, ...] = ("reachable", "run")
 """The trace kinds that are not counterexamples: a reachability witness and an ordinary execution."""
 
 

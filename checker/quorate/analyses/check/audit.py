@@ -106,7 +106,7 @@ class _InterpreterAuditor:
             unwitnessed = prop.kind == "reachable" and position not in self.search.stats.witnesses
             if unwitnessed and self._evaluate(prop, state_id, state):
                 self._raise_mismatch(f"{prop.name} is reached", state_id)
-            if prop.kind == "step_invariant":
+            if prop.is_step_invariant:
                 for new in self._allowed_successors(state_id):
                     if not self._evaluate(prop, state_id, state, new):
                         self._raise_mismatch(f"{prop.name} is violated by the step to this successor:\n{new}", state_id)

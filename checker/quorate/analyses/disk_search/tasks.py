@@ -19,6 +19,7 @@ from quorate.analyses.disk_search.sorted_arrays import ArrayOps, PackedState, St
 from quorate.analyses.disk_search.state_files import StateFileReader, write_states
 from quorate.analyses.disk_search.task_kernel import ArrayExpander, TaskConfig, TaskEngine, get_engine
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.data.property_kinds import ViolationKind
 from quorate.search.batches import SuccessorBatch
 from quorate.search.bfs import Violation, step_violation
 
@@ -199,7 +200,7 @@ def _check_states(
         index = check(ctypes.addressof(job))
         if index < len(states):
             fault = int(job[Job.DETAIL]) if job[Job.STOP_REASON] == ExpansionStop.FAULT else None
-            kind = "invariant" if fault is None else "fault"
+            kind: ViolationKind = "invariant" if fault is None else "fault"
             findings.append(StateFinding(state_at(states, index), Violation(kind, 0, number, site=fault)))
     return list(coverage), findings
 

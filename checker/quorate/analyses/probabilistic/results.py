@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from fractions import Fraction
 
+from quorate.data.property_kinds import PropertyKind
 from quorate.data.renderer_hook import Renderable
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Inconclusive
@@ -31,7 +32,7 @@ class Answer:
     """
 
     name: str
-    kind: str
+    kind: PropertyKind
     doc: str
     counted: str
     within: int | None

@@ -208,7 +208,7 @@ class _BmcUnroller:
     def _check_depth(self, solver: Any, depth: int, *, is_last: bool) -> bool:
         """Check the state at `depth` and the steps from it. Return True if the search should stop."""
         for goal, prop in enumerate(self.goals):
-            if prop.kind == "step_invariant" or prop.name in self.progress.traces or goal in self.proved:
+            if prop.is_step_invariant or prop.name in self.progress.traces or goal in self.proved:
                 continue
             holds = self.queries.holds_at(goal, depth)
             solution = self._solve(solver, holds if prop.kind == "reachable" else not_(holds))
@@ -224,7 +224,7 @@ class _BmcUnroller:
         for action in range(len(queries.encoding.system.actions)):
             step = queries.step_at(action, depth)
             for goal, prop in enumerate(self.goals):
-                if prop.kind == "step_invariant":
+                if prop.is_step_invariant:
                     solution = self._solve(solver, and_(step.enabled, not_(queries.holds_after(goal, action, depth))))
                     if solution is not None:
                         states = (*queries.decode_path(solution, depth), queries.state_data(step.after, solution))

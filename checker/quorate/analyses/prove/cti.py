@@ -33,7 +33,7 @@ def replay_trace(model: Model, prop: Property, action: str | None, states: Seque
         if step is None:
             raise InternalError("z3 found a step that native Python cannot replay", hint=BUG_REPORT_HINT)
         run = run.extended(step)
-    views = [model._interpreter.at(state) for state in run.states[-2 if prop.kind == "step_invariant" else -1 :]]
+    views = [model._interpreter.at(state) for state in run.states[-2 if prop.is_step_invariant else -1 :]]
     if holds_natively(prop, *views) != (prop.kind == "reachable"):
         raise InternalError(f"native Python and z3 disagree on {prop.name} in the last state", hint=BUG_REPORT_HINT)
     reason = None if prop.kind == "reachable" else explain_property(prop, *views)

@@ -124,7 +124,7 @@ class FiniteSolver:
         return self._post_cache[goal, action, depth]
 
     def is_step_invariant(self, goal: int) -> bool:
-        return self.encoding.properties[goal].kind == "step_invariant"
+        return self.encoding.properties[goal].is_step_invariant
 
     def transition(self, depth: int) -> BoolTerm:
         """Return the transition relation from the state at `depth` to a well-typed state at `depth + 1`."""

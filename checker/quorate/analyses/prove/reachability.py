@@ -7,6 +7,7 @@ from contextlib import ExitStack
 from functools import cached_property, partial
 
 from quorate.compiler.build import ModelBuild
+from quorate.data.property_kinds import ViolationKind
 from quorate.data.trace import Trace
 from quorate.language.properties.base import Property
 from quorate.language.state import State
@@ -99,7 +100,7 @@ class ReachableSet:
         return run
 
 
-def _violation_traces(run: Exploration, *kinds: str) -> dict[str, Callable[[], Trace]]:
+def _violation_traces(run: Exploration, *kinds: ViolationKind) -> dict[str, Callable[[], Trace]]:
     """Map the name of each violated property of the given `kinds` (default: all invariants) to a trace factory."""
     replay = TraceReplayer(run.model, run.kernel, run.search, run.selected)
     violations = [v for v in run.search.stats.violations if v.kind in (kinds or ("invariant", "step_invariant"))]

@@ -21,7 +21,7 @@ MAX_SECONDS = 5.0
 def find_hidden_violation(model: Model) -> HiddenByBound | None:
     """Return a violated invariant or assertion a few steps beyond a `within` or `@constraint` bound, or None. Both
     must hold within the bounds. Other runtime errors are ignored, because a bound exists to avoid them."""
-    invariants = [prop for prop in model._meta.model_properties() if prop.kind in ("invariant", "step_invariant")]
+    invariants = [prop for prop in model._meta.model_properties() if prop.is_any_invariant]
     deadline = time.perf_counter() + MAX_SECONDS
     # Each state is paired with the bound it is beyond, or "". Crossings go first, because no search has covered them.
     frontier = deque((state, _failed_constraint(model, state)) for state in iter_initial_states(model))

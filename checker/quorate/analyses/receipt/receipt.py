@@ -94,9 +94,7 @@ def build_receipt(
         if not builder.findings:
             on_progress("checking mutants")
             builder.check_mutants(build, workers or default_workers(), seconds, interrupted)
-        if not builder.findings and any(
-            p.kind in ("invariant", "step_invariant") for p in model._meta.model_properties()
-        ):
+        if not builder.findings and any(p.is_any_invariant for p in model._meta.model_properties()):
             on_progress("searching for a proof")
             # The search has already decided this instance, so the proof is optional and only generalizes it.
             try:

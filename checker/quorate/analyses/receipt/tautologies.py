@@ -6,7 +6,6 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
-from quorate.analyses.check.vacuity.vacuity import INVARIANT_KINDS
 from quorate.analyses.check.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
@@ -30,6 +29,6 @@ def find_tautologies(build: ModelBuild, interrupted: Callable[[], bool]) -> list
 
 def _as_invariant(prop: Property) -> Property:
     """Return an invariant unchanged, and the goal or predicate of any other property as an invariant."""
-    if prop.kind in INVARIANT_KINDS:
+    if prop.is_any_invariant:
         return prop
     return Property("invariant", prop.predicate if prop.goal is None else prop.goal)

@@ -60,7 +60,7 @@ class FullModelReplayer(TraceReplayer):
             run = self._first(run for run in runs if self._fault(violation, run.last_state) is not None)
             return self.participants.trace("fault", None, run, self._fault(violation, run.last_state), None)
         prop, count = self._property_of(violation), 1
-        if violation.kind == "step_invariant":
+        if violation.is_step_invariant:
             assert violation.action is not None
             name, count = self.kernel.system.actions[violation.action].name, 2
             self._may_differ = name == REMOVED_STEP

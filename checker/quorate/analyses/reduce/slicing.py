@@ -67,7 +67,7 @@ class ModelSlice:
         cone = self._cone
         cone.keep_inner_asserts()
         actions = self._retype(cone.actions)
-        checks_steps = any(prop.kind == "step_invariant" for prop in cone.properties)
+        checks_steps = any(prop.is_step_invariant for prop in cone.properties)
         if not actions or (checks_steps and len(actions) < len(cone.system.actions)):
             actions += (ir.ActionIR(REMOVED_STEP, (), None, (), ()),)
         return replace(

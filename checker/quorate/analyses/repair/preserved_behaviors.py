@@ -25,7 +25,7 @@ DIGEST_BATCH_SIZE = 1 << 18
 def restrict_to_good_steps(system: ir.System) -> ir.System:
     """Return the system without its violating steps, by appending each invariant to every action as a guard."""
     site = len(system.sites)
-    invariants = [prop for prop in system.properties if prop.kind in ("invariant", "step_invariant")]
+    invariants = [prop for prop in system.properties if prop.is_any_invariant]
     actions = []
     for action in system.actions:
         local_types, body = action.locals, action.body

@@ -38,7 +38,7 @@ def shrink_failure(
 ) -> WalkFailure:
     """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties."""
     failure = _shrink_by_shortcuts(kernel, failure, deadlock)
-    if failure.violation.kind in ("invariant", "step_invariant"):
+    if failure.violation.is_any_invariant:
         shorter = _StepRemover(model, kernel, safety, failure).shrink()
         if len(shorter.path) < len(failure.path):
             return _shrink_by_shortcuts(kernel, shorter, deadlock)
@@ -121,7 +121,7 @@ class _StepRemover:
         return violated_constraint(self.model, state) is not None
 
     def _is_violated(self, old: State, new: State) -> bool:
-        views = (old, new) if self.prop.kind == "step_invariant" else (new,)
+        views = (old, new) if self.prop.is_step_invariant else (new,)
         return not condition_holds(self.prop, *map(self.model._interpreter.at, views))
 
     def _pack_failure(self, state: State, steps: Sequence[Transition]) -> WalkFailure:

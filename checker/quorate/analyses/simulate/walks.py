@@ -114,7 +114,7 @@ class Walker:
         self.buffer = (ctypes.c_uint64 * ((capacity + 1) * self.words))()
         self.origins = (ctypes.c_uint64 * (capacity + 1))()
         self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()
-        invariants = sum(prop.kind == "step_invariant" for prop in system.properties)
+        invariants = sum(prop.is_step_invariant for prop in system.properties)
         self.stutter_flags = (ctypes.c_uint8 * (STRIP * invariants))()
         self.counters = tuple((ctypes.c_uint64 * size)() for size in _counter_sizes(kernel))
         self.job = (ctypes.c_uint64 * Job.CELLS)()

@@ -15,6 +15,7 @@ from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, jo
 from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.scope import MAX_PASSES, ModelRef, Scope, StaticValue
 from quorate.compiler.lowering.statements import StatementLowerer
+from quorate.data.property_kinds import PropertyKind, state_count
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.actions import Action
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
@@ -167,11 +168,11 @@ class BodyLowerer(StatementLowerer):
         assert isinstance(kind, NetworkType)
         return ir.Elements(message, ir.Variable(kind.contents, network), kind.messages.index(message))
 
-    def lower_property(self, name: str, kind: str) -> ir.PropertyIR:
+    def lower_property(self, name: str, kind: PropertyKind) -> ir.PropertyIR:
         function, scope = self.scope.function, self.scope
         defaults = function.code.__defaults__ or ()
         parameters = function.parameters[: len(function.parameters) - len(defaults)]
-        arity = 2 if kind == "step_invariant" else 1
+        arity = state_count(kind)
         if len(parameters) != arity:
             expected = "two parameters, the old and the new state" if arity == 2 else "one parameter, the model"
             hint = f"write def {name}(old, new)"

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
+from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons import unproved
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
@@ -91,7 +92,7 @@ class TemporalUndecided:
     """A temporal property of the given `kind` that is undecided because the search was incomplete (`why`)."""
 
     why: InconclusiveReason
-    kind: str
+    kind: PropertyKind
 
 
 class FormulaTooLong(Fieldless):
@@ -244,7 +245,7 @@ def _describe_limit(reason: LimitReached) -> str:
             assert_never(reason.limit)
 
 
-def _describe_undecided(kind: str) -> str:
+def _describe_undecided(kind: PropertyKind) -> str:
     match kind:
         case "eventually_always":
             return "no explored loop violates the property, but some runs continue further"

@@ -10,10 +10,11 @@ from dataclasses import dataclass, field, replace
 from typing import Any, overload
 
 from quorate.data.errors import DeclarationError
+from quorate.data.property_kinds import KindPredicates, PropertyKind
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.properties.ltl import Formula, Operator, Predicate
 
-LTL_SHORTHANDS: Mapping[str, tuple[Operator, ...]] = {
+LTL_SHORTHANDS: Mapping[PropertyKind, tuple[Operator, ...]] = {
     "eventually": ("eventually",),
     "always_eventually": ("always", "eventually"),
     "eventually_always": ("eventually", "always"),
@@ -22,14 +23,14 @@ LTL_SHORTHANDS: Mapping[str, tuple[Operator, ...]] = {
 
 
 @dataclass(frozen=True)
-class Property:
-    """A named property. `kind` is "invariant", "step_invariant", "reachable", "constraint" or one of `TEMPORAL_KINDS`.
+class Property(KindPredicates):
+    """A named property. `kind` is "invariant", "step_invariant", "reachable", "constraint" or a temporal kind.
 
     `predicate` takes the model bound to a state, or to the old and new state for a step invariant. A composite temporal
     property has a `formula`, and `predicate` is then its first atom. `given` is the explicit name, if any.
     """
 
-    kind: str
+    kind: PropertyKind
     predicate: Predicate
     formula: Formula | None = None
     given: str = ""

@@ -10,6 +10,7 @@ from types import MappingProxyType
 from typing import Any
 
 from quorate.data.errors import DeclarationError
+from quorate.data.property_kinds import TemporalKind, is_ltl
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.declaration_hints import LTL_USAGE
 from quorate.language.declarations import as_declaration
@@ -17,7 +18,7 @@ from quorate.language.properties.base import LTL_SHORTHANDS, Property, leads_to_
 from quorate.language.properties.ltl import Formula, Operator
 
 
-def _temporal_property(kind: str, operand: Any, each: dict[str, Any]) -> Any:
+def _temporal_property(kind: TemporalKind, operand: Any, each: dict[str, Any]) -> Any:
     """Build a temporal property quantified over the arguments in `each`. Without an `operand`, return a decorator."""
     if operand is None:
         return lambda function: _quantify(Property(kind, function, is_decorator=True), each)
@@ -63,7 +64,7 @@ def _as_formula(value: Any, operator: str) -> Formula:
         raise DeclarationError("Q021", msg, f"quantify the whole formula instead: {name}(..., {arg}=...)")
     if value.kind in ("invariant", "reachable") or (value.is_decorator and value.kind in TEMPORAL_KINDS):
         return Formula("is", (value.predicate,))
-    if value.kind not in TEMPORAL_KINDS or value.kind in ("recoverable", "refines"):
+    if not is_ltl(value.kind):
         msg = f"the {value.kind.replace('_', ' ')} property {value.name} cannot be an operand of {name}"
         raise DeclarationError("Q021", msg, hint)
     return value.of_runs

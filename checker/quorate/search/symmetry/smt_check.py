@@ -73,7 +73,7 @@ def _prove_commutes(
         ]
     else:
         premise = True
-        states = [fresh_state(), fresh_state()] if part.kind == "step_invariant" else [fresh_state()] * 2
+        states = [fresh_state(), fresh_state()] if part.is_step_invariant else [fresh_state()] * 2
         values = [
             evaluate_property(system, part, [list(s) for s in pair]) for pair in (states, list(map(permute, states)))
         ]

@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from markupsafe import Markup
 
 from quorate.data.errors import QuorateError, UsageError
+from quorate.data.property_kinds import PropertyKind
 from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds
@@ -192,10 +193,8 @@ def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyV
     """Evaluate the state properties in the last of `states`, and the step invariants on the last step."""
     values = []
     for prop in model._meta.model_properties():
-        views = [
-            model._interpreter.at(state) for state in (states[-2:] if prop.kind == "step_invariant" else states[-1:])
-        ]
-        if prop.kind == "step_invariant" and len(views) < 2:
+        views = [model._interpreter.at(state) for state in (states[-2:] if prop.is_step_invariant else states[-1:])]
+        if prop.is_step_invariant and len(views) < 2:
             continue
         if prop.kind == "refines":
             # Refinement relates steps to another model, so it has no value in a single state.
@@ -209,7 +208,7 @@ def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyV
     return values
 
 
-def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
+def _evaluate_condition(kind: PropertyKind, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
     label = kind.replace("_", " ")
     try:
         value = condition_holds(condition, *views)

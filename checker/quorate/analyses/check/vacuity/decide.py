@@ -13,6 +13,7 @@ from typing import Any
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
 from quorate.compiler.ir_walk import read_set
+from quorate.data.property_kinds import state_count
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.language.state import State
 from quorate.language.types import Type, version_types
@@ -51,7 +52,7 @@ def _random_valuations(condition: CompiledInvariant) -> Iterator[list[dict[int, 
 
 
 def _arity(condition: CompiledInvariant) -> int:
-    return 2 if condition.invariant.kind == "step_invariant" else 1
+    return state_count(condition.invariant.kind)
 
 
 @functools.cache

@@ -15,8 +15,6 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.params import Param, increment_parameters
 
-INVARIANT_KINDS = ("invariant", "step_invariant")
-
 
 def vacuous_invariants(
     model: Model | type[Model] | ModelBuild,
@@ -37,7 +35,7 @@ def vacuous_invariants(
     chosen = select_properties(build.model, properties)
     system = build.system(chosen)
     compiled = {prop.name: prop for prop in system.properties}
-    invariants = [prop for prop in chosen if prop.kind in INVARIANT_KINDS]
+    invariants = [prop for prop in chosen if prop.is_any_invariant]
     conditions = [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
     answers = check_validity(conditions, build.cache_dir, interrupted)
     vacuous = [prop.name for prop, is_valid in zip(invariants, answers, strict=True) if is_valid]

@@ -124,7 +124,7 @@ class ConsecutionChecker:
         return z3.BoolRef(join(self.context.ref(), len(parts), _ast_array(parts)), self.context)
 
     def _is_step_invariant(self, claim: Claim) -> bool:
-        return isinstance(claim, int) and self.encoding.properties[claim].kind == "step_invariant"
+        return isinstance(claim, int) and self.encoding.properties[claim].is_step_invariant
 
     # -- queries
 

@@ -178,13 +178,13 @@ class ParameterizedSolver:
 
     def _check_trivial(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds in every well-typed state."""
-        if self.properties[query.goal].kind == "step_invariant":
+        if self.properties[query.goal].is_step_invariant:
             return QueryAnswer("no", 0.0)
         return self._refute([not_(self.hypothesis(query.goal))], {}, query, start, quick=True)
 
     def _check_initiation(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds in all initial states."""
-        if self.properties[query.goal].kind == "step_invariant":
+        if self.properties[query.goal].is_step_invariant:
             return QueryAnswer("yes", 0.0)
         for init in self.initial_steps:
             answer = self._refute([init.enabled, not_(self.encode_property(query.goal, init.after))], {}, query, start)
@@ -195,7 +195,7 @@ class ParameterizedSolver:
     def _check_consecution(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds after a step from any state that satisfies the hypotheses."""
         assumed = {n: self.hypothesis(n) for n in query.hypotheses}
-        is_step_invariant = self.properties[query.goal].kind == "step_invariant"
+        is_step_invariant = self.properties[query.goal].is_step_invariant
         if not is_step_invariant:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":

@@ -48,7 +48,7 @@ def candidate_rules(system: ir.System, initial: Mapping[str, Any]) -> list[Rule]
             reset = reset_value(cell, value, slots)
             if reset is not None and cell.cardinality > 1 and (key is None or key.cardinality <= MAX_CELLS):
                 variables.append(Rule(Place(index, None), key, NEVER, reset, tuple(slots)))
-    step_invariants = tuple(prop for prop in system.properties if prop.kind == "step_invariant")
+    step_invariants = tuple(prop for prop in system.properties if prop.is_step_invariant)
     places = places_written(system, system.actions) - places_read(system, step_invariants)
     return [rule for rule in (*reversed(variables), *messages) if rule.place in places]
 

@@ -43,7 +43,7 @@ class SymbolicSystem:
         self.well_typed = and_(*symbols.constraints)
         self.reads = [places_read(system, action) for action in system.actions]
         self.writes = [places_written(system, action) for action in system.actions]
-        self.step_invariants = tuple(prop for prop in system.properties if prop.kind == "step_invariant")
+        self.step_invariants = tuple(prop for prop in system.properties if prop.is_step_invariant)
         self._steps: dict[int, SymbolicStep] = {}
 
     def step_from(self, state: list[Value], action: int) -> SymbolicStep:

@@ -248,7 +248,7 @@ class EncodingValidator:
             # Encoding a property after a step is costly, so the invariants are checked round-robin, one per step.
             invariant = next(self._next_invariant, None) if self.structure.work < self.budget else None
             for goal in self.goals:
-                if goal == invariant or self.solver.properties[goal].kind == "step_invariant":
+                if goal == invariant or self.solver.properties[goal].is_step_invariant:
                     self._check_property(goal, index, state, step.state)
             self._check_axioms(state)
 
@@ -318,7 +318,7 @@ class EncodingValidator:
     def _check_property(self, goal: int, action: int | None, old: State, new: State) -> None:
         """Compare a property with its encoding in the loaded state `old`, or after `action` leads to `new`."""
         prop, solver, structure = self.solver.properties[goal], self.solver, self.structure
-        is_step = prop.kind == "step_invariant"
+        is_step = prop.is_step_invariant
         after = solver.before if action is None else solver.transition(action).after
         native = holds_natively(prop, *map(self.model._interpreter.at, (old, new) if is_step else (new,)))
 
