@@ -25,7 +25,6 @@ from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
 from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
-from quorate.analyses.prove.parameterized.query_solver import TRANSACTION_REFUSAL
 from quorate.analyses.prove.parameterized.small_instance_check import (
     MAX_INSTANCE_STATES,
     cross_check_proof,
@@ -151,7 +150,7 @@ def prove(
         attempt = partial(session.attempt_proof, build, unbounded, for_any, explore_time)
         best, inference = session.diagnose(build, attempt(), unbounded, diagnosis_time, explore_time), None
         # No lemma leads to a required parameterized proof if a transaction cannot be encoded.
-        is_hopeless = bool(unbounded) and any(TRANSACTION_REFUSAL in item.message for item in best.general.unsupported)
+        is_hopeless = bool(unbounded and best.general.unsupported_transactions)
         if lemma_time > 0 and not is_hopeless:
             inference = session.infer_lemmas(build, best, lemma_time)
             if inference is not None and inference.lemmas:
@@ -308,9 +307,8 @@ class ProofSession:
     ) -> ProofAttempt:
         """Try a parameterized proof, then check the remaining goals on the smallest failing instance or on `build`."""
         general = self.prove_parameterized(build, required, optional) if self.goals else ParameterizedResult()
-        for message in dict.fromkeys(item.message for item in general.unsupported):
-            if TRANSACTION_REFUSAL in message:
-                self.log(message)
+        for message in dict.fromkeys(item.message for item in general.unsupported_transactions):
+            self.log(message)
         proved = {result.name for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in proved]
         if (unproved or not proved) and general.parameters and not general.unsupported:

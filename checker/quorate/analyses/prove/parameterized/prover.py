@@ -18,7 +18,7 @@ from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clau
 from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
-from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
+from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver, UnsupportedTransaction
 from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
 from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.queries import Query, QueryAnswer
@@ -53,6 +53,11 @@ class ParameterizedResult:
     gaps: tuple[ProofGap, ...] = ()
     assumptions: ProofAssumptions = field(default_factory=ProofAssumptions)
     failed: FailedProof | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def unsupported_transactions(self) -> list[Diagnostic]:
+        """The entries of `unsupported` that concern a database transaction."""
+        return [item for item in self.unsupported if isinstance(item, UnsupportedTransaction)]
 
 
 class ParameterizedProver(Prover):

@@ -62,7 +62,9 @@ RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
 """Retries after a timeout: (use only the selected hypotheses, fraction of the resource limit, z3 options). z3 finds a
 proof quickly or never, so several short tries beat one long try."""
 
-TRANSACTION_REFUSAL = "cannot generalize the transaction "
+
+class UnsupportedTransaction(Diagnostic):
+    """The diagnostic for a transaction that can be encoded only at fixed parameter values."""
 
 
 class ParameterizedSolver:
@@ -104,8 +106,8 @@ class ParameterizedSolver:
                 diagnostic = unsupported_diagnostic(error, self.system, action)
                 if (method := transaction_of(self.model, action.name)) is not None:
                     # The construct at fault is in the code generated for the statement.
-                    message = f"{TRANSACTION_REFUSAL}{method}: its statements need fixed parameter values"
-                    diagnostic = dataclasses.replace(diagnostic, message=message)
+                    message = f"cannot generalize the transaction {method}: its statements need fixed parameter values"
+                    diagnostic = UnsupportedTransaction(diagnostic.code, message, diagnostic.span, diagnostic.hint)
                 yield diagnostic
         if (error := _encoding_error(lambda: self.initial_steps)) is not None:
             yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
