@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, NamedTuple, Self
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
@@ -53,6 +53,13 @@ class SearchOptions:
     executor: Executor | None = None
 
 
+class FinishedSearch(NamedTuple):
+    """The builder that derives the verdicts from a search that has ended, and the time taken until then."""
+
+    verdicts: CheckResultBuilder
+    seconds: Seconds
+
+
 class Exploration:
     """A context manager for one search, from compilation to the `CheckResult`. Raises LoadError for a compile error."""
 
@@ -63,8 +70,11 @@ class Exploration:
         options: SearchOptions,
         search_type: type[BreadthFirstSearch] = BreadthFirstSearch,
     ) -> None:
-        self.build, self.model, self.cache_dir = build, build.model, build.cache_dir
-        self.selected, self.options = selected, options
+        self.build = build
+        self.model = build.model
+        self.cache_dir = build.cache_dir
+        self.selected = selected
+        self.options = options
         self.compiled = with_lock_cycle_check(self.model, selected, deadlock=options.deadlock)
         self.is_complete = False
         """True if the visited set holds every reachable state, without symmetry reduction."""
@@ -117,20 +127,24 @@ class Exploration:
 
     def result(self) -> CheckResult:
         """Run the search and return its result. Raises InternalError if replay in CPython disagrees."""
-        return self.build_result(self.run())
+        verdicts, seconds = self.explore()
+        return verdicts.build(seconds, deadlock=self.options.deadlock)
 
-    def build_result(self, stopped: Inconclusive | None) -> CheckResult:
-        """Return the result of a search that has already run. `stopped` is the return value of `run`."""
+    def explore(self) -> FinishedSearch:
+        """Run the search, but do not derive its verdicts yet."""
+        return self.finish(self.run())
+
+    def finish(self, stopped: Inconclusive | None) -> FinishedSearch:
+        """Conclude a search that has already run. `stopped` is the return value of `run`."""
         return self.summarize(self.search, stopped, self.compile_end - self.start_time + self.search.compile_seconds)
 
-    def summarize(self, search: ExploredSpace, stopped: Inconclusive | None, compile_time: float) -> CheckResult:
-        """Build the `CheckResult` from a finished search of this model. `compile_time` is in seconds."""
-        now = time.perf_counter()
-        seconds = Seconds(now - self.start_time, 0.0, compile_time, now - self.start_time - compile_time)
-        builder = CheckResultBuilder(
+    def summarize(self, search: ExploredSpace, stopped: Inconclusive | None, compile_time: float) -> FinishedSearch:
+        """Conclude any search of this model, such as one on disk. `compile_time` is in seconds."""
+        elapsed = time.perf_counter() - self.start_time
+        verdicts = CheckResultBuilder(
             self.model, self.kernel, search, self.compiled, stopped, self.initial.cuts, self.cache_dir
         )
-        return builder.build(seconds, deadlock=self.options.deadlock)
+        return FinishedSearch(verdicts, Seconds(elapsed, 0.0, compile_time, elapsed - compile_time))
 
 
 class ProgressAnnotator:
@@ -141,7 +155,9 @@ class ProgressAnnotator:
     def __init__(
         self, search: ExploredSpace, on_progress: Callable[[Progress], None], model: Model | None = None
     ) -> None:
-        self.search, self.on_progress, self.model = search, on_progress, model
+        self.search = search
+        self.on_progress = on_progress
+        self.model = model
         self.next_update = self.INTERVAL_SECONDS
         self.widest: str | None = None
         self.busiest: str | None = None

@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 from quorate.codegen.coverage import condition_sites, decode_coverage
 from quorate.codegen.kernel import Kernel
@@ -67,6 +68,13 @@ from quorate.search.results import ExploredSpace
 from quorate.search.temporal import TemporalChecker, can_check_temporal
 
 
+class SafetyResults(NamedTuple):
+    """The verdicts on the `declared` state and step properties, and the `implicit` ones on deadlocks and faults."""
+
+    declared: list[PropertyResult]
+    implicit: list[PropertyResult]
+
+
 class CheckResultBuilder:
     """A builder of the `CheckResult` for a search. It replays counterexamples and checks temporal properties."""
 
@@ -80,24 +88,36 @@ class CheckResultBuilder:
         initial_cuts: dict[Span, int],
         cache_dir: Path | None,
     ) -> None:
-        self.model, self.kernel, self.search = model, kernel, search
+        self.model = model
+        self.kernel = kernel
+        self.search = search
         self.selected = tuple(prop for prop in selected if prop is not NO_LOCK_CYCLE)
         self.safety = non_temporal_properties(selected)
         self.temporal = tuple(prop for prop in selected if prop.is_temporal)
         self.cache_dir = cache_dir
-        self.stats, self.stopped = search.stats, stopped
+        self.stats = search.stats
+        self.stopped = stopped
         self.replayer = TraceReplayer(model, kernel, search, self.safety)
         self.cuts = collect_cuts(model, kernel, search, initial_cuts)
         self.ended_early = stopped is not None
-        self.liveness_seconds, self.graph_bytes = 0.0, 0
+        self.liveness_seconds = 0.0
+        self.graph_bytes = 0
         self.full_graph_uses: tuple[FullGraphUse, ...] = ()
         self._handle_overflow()
         if self.stopped is None and not search.is_fully_expanded:
             self.stopped = Inconclusive(StoppedAtViolation())
 
     def build(self, seconds: Seconds, *, deadlock: bool) -> CheckResult:
-        search, stats, levels = self.search, self.stats, self.search.levels
-        results = self._property_results(deadlock)
+        """Replay the violations, decide the temporal properties, and assemble the result."""
+        return self.assemble(self.replay_safety(deadlock=deadlock), self.decide_liveness(), seconds)
+
+    def assemble(self, safety: SafetyResults, liveness: list[PropertyResult], seconds: Seconds) -> CheckResult:
+        """Combine the verdicts, in the order of the selected properties, with the statistics of the search."""
+        search = self.search
+        stats = self.stats
+        levels = search.levels
+        by_name = {result.name: result for result in (*safety.declared, *liveness)}
+        results = (*(by_name[prop.name] for prop in self.selected), *safety.implicit)
         # Include the verdict on the whole state space, since a witness does not show that the search was complete.
         is_ltl = [result.kind in TEMPORAL_KINDS for result in results]
         ordered = [result.verdict for _, result in sorted(zip(is_ltl, results, strict=True), key=lambda pair: pair[0])]
@@ -272,7 +292,8 @@ class CheckResultBuilder:
             OnlyTemporalProperties(name) if all(prop.is_temporal for prop in declared) else NoPropertyChosen()
         )
 
-    def _property_results(self, deadlock: bool) -> tuple[PropertyResult, ...]:
+    def replay_safety(self, *, deadlock: bool) -> SafetyResults:
+        """Return the verdicts that the search decided, replaying each counterexample and witness in CPython."""
         violations: dict[int | None, Verdict] = {}
         implicit: list[PropertyResult] = []
         for violation in self.stats.violations:
@@ -289,10 +310,14 @@ class CheckResultBuilder:
         if deadlock and not any(result.kind == "deadlock" for result in implicit):
             implicit.append(_deadlock_result(self._default_verdict()))
         safety = [self._safety_result(i, prop, violations.get(i)) for i, prop in enumerate(self.safety)]
+        return SafetyResults(safety, implicit)
+
+    def decide_liveness(self) -> list[PropertyResult]:
+        """Decide the temporal properties on the explored state graph, replaying each lasso in CPython."""
         start = time.perf_counter()
-        by_name = {result.name: result for result in (*safety, *self._check_temporal_properties())}
+        results = self._check_temporal_properties()
         self.liveness_seconds = time.perf_counter() - start
-        return (*(by_name[prop.name] for prop in self.selected), *implicit)
+        return results
 
     def _check_temporal_properties(self) -> list[PropertyResult]:
         if not (self.temporal and can_check_temporal(self.search)):

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from concurrent.futures import Executor
 
     from quorate.analyses.disk_search.explore import DiskExploration
+    from quorate.analyses.prove.background_prover import BackgroundProver
     from quorate.codegen.packing.layout import LayoutReport
     from quorate.compiler.build import ModelBuild
     from quorate.search.exploration import Exploration, SearchOptions
@@ -121,51 +122,90 @@ def check(
             resume=resume,
             executor=executor,
         )
-        selected = select_properties(build.model, properties)
-        if reduce:
-            from quorate.analyses.reduce.reduce import check_reduced, validate_reduce_options
-
-            validate_reduce_options(options, selected, along)
-            _validate_store_options(options, selected)
-            return _flag_vacuous_invariants(check_reduced(build, selected, options), build, properties, options)
-        _validate_store_options(options, selected)
-        if along is None:
-            return _run_check(build, properties, options)
-        from quorate.analyses.check.scenario_check import ScenarioChecker
-
-        result = ScenarioChecker(build, along, options, _run_check).run(properties)
-        return _flag_vacuous_invariants(result, build, properties, options)
+        if reduce or along is not None:
+            return _check_variant(build, properties, options, reduce=reduce, along=along)
+        _validate_store_options(options, select_properties(build.model, properties))
+        return _run_pipeline(build, properties, options)
 
 
-def _run_check(build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions) -> CheckResult:
-    """Search in memory or on disk, then attach the requested proofs, vacuity findings, audit and digest."""
-    from quorate.analyses.prove.background_prover import BackgroundProver, attach_proofs
-    from quorate.search.exploration import Exploration, ProgressAnnotator
+def _run_pipeline(build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions) -> CheckResult:
+    """Compile, search, replay, decide liveness and prove."""
+    from quorate.analyses.prove.background_prover import attach_proofs
+    from quorate.search.exploration import Exploration
 
-    with Exploration(build, select_properties(build.model, properties), options) as run, ExitStack() as stack:
-        engine: Exploration | DiskExploration = run
-        if options.store is not None:
-            from quorate.analyses.disk_search.explore import DiskExploration
+    with ExitStack() as stack:
+        # Compile the model to machine code, and enumerate its initial states.
+        run = stack.enter_context(Exploration(build, select_properties(build.model, properties), options))
 
-            engine = stack.enter_context(DiskExploration(run, options.store))
-        search = engine.search
-        prover = None
-        if options.z3_time is not None:
-            prover = BackgroundProver(build, run.selected, run.start_time)
-            stack.callback(prover.close)
-            search.on_long_search = prover.start
-        if options.on_progress is not None:
-            search.on_progress = ProgressAnnotator(search, options.on_progress, build.model)
-        result, search = engine.result(), engine.search
+        # Search breadth-first, in memory or on disk. A long search starts the prover in another process.
+        engine = _open_engine(run, stack)
+        prover = _open_prover(run, engine.search, stack)
+        verdicts, seconds = engine.explore()
+
+        # Replay each violation in CPython, which defines the semantics.
+        safety = verdicts.replay_safety(deadlock=options.deadlock)
+
+        # Decide liveness on the explored state graph.
+        liveness = verdicts.decide_liveness()
+        result = verdicts.assemble(safety, liveness, seconds)
+
+        # Prove the invariants by induction. A violation is reported without waiting for the proofs.
         if prover is not None and options.z3_time is not None:
             timeout = 0.0 if isinstance(result.verdict, Violated) else options.z3_time
-            result = attach_proofs(result, prover.wait_for_proofs(timeout), build.model, search)
+            result = attach_proofs(result, prover.wait_for_proofs(timeout), build.model, engine.search)
         result = _flag_vacuous_invariants(result, build, properties, options)
+
         if options.audit:
             result = _with_audit(result, run)
         if options.with_digest:
-            result = replace(result, digest=_digest_visited_states(search, build.cache_dir))
+            result = replace(result, digest=_digest_visited_states(engine.search, build.cache_dir))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
+
+
+def _open_engine(run: Exploration, stack: ExitStack) -> Exploration | DiskExploration:
+    """Return the search engine that the options select, with its progress callback. `stack` closes it."""
+    from quorate.search.exploration import ProgressAnnotator
+
+    engine: Exploration | DiskExploration = run
+    if run.options.store is not None:
+        from quorate.analyses.disk_search.explore import DiskExploration
+
+        engine = stack.enter_context(DiskExploration(run, run.options.store))
+    if run.options.on_progress is not None:
+        engine.search.on_progress = ProgressAnnotator(engine.search, run.options.on_progress, run.model)
+    return engine
+
+
+def _open_prover(run: Exploration, search: ExploredSpace, stack: ExitStack) -> BackgroundProver | None:
+    """Return a prover that starts once `search` has run for a while, or None without `z3_time`. `stack` closes it."""
+    from quorate.analyses.prove.background_prover import BackgroundProver
+
+    if run.options.z3_time is None:
+        return None
+    prover = BackgroundProver(run.build, run.selected, run.start_time)
+    stack.callback(prover.close)
+    search.on_long_search = prover.start
+    return prover
+
+
+def _check_variant(
+    build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions, *, reduce: bool, along: str | None
+) -> CheckResult:
+    """Search a model derived from the user's: its slices with `reduce`, or its restriction to the steps `along`."""
+    selected = select_properties(build.model, properties)
+    if reduce:
+        from quorate.analyses.reduce.reduce import check_reduced, validate_reduce_options
+
+        validate_reduce_options(options, selected, along)
+        _validate_store_options(options, selected)
+        result = check_reduced(build, selected, options)
+    else:
+        from quorate.analyses.check.scenario_check import ScenarioChecker
+
+        assert along is not None
+        _validate_store_options(options, selected)
+        result = ScenarioChecker(build, along, options, _run_pipeline).run(properties)
+    return _flag_vacuous_invariants(result, build, properties, options)
 
 
 def _flag_vacuous_invariants(
@@ -212,7 +252,8 @@ def _with_audit(result: CheckResult, run: Exploration) -> CheckResult:
     """Audit the search and attach the report. An unfinished audit makes a passing verdict inconclusive."""
     from quorate.analyses.check.audit import audit_search
 
-    max_time, interrupted = run.options.limits.max_time, run.options.interrupted
+    max_time = run.options.limits.max_time
+    interrupted = run.options.interrupted
     passed = [prop.name for prop in result.properties if not isinstance(prop.verdict, Violated)]
     deadline = Deadline(None if max_time is None else run.start_time + max_time - time.perf_counter(), interrupted)
     report, finished = audit_search(run.build, run.search, non_temporal_properties(run.selected), passed, deadline)

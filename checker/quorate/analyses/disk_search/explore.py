@@ -20,13 +20,12 @@ from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft
-from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
 from quorate.search.batches import MIN_BATCH_CAPACITY
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, FinishedSearch
 from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT, SMT_TIME_FRACTION
@@ -136,9 +135,10 @@ class DiskExploration:
             finder.build_canonicalizer(initial, 0, deadline)
         return tuple(by_name[name] for name in metadata["symmetric"])
 
-    def result(self) -> CheckResult:
-        """Run the search and return its result. Raises InternalError if replay in Python disagrees."""
-        bfs, limits = self.bfs, self.bfs.limits
+    def explore(self) -> FinishedSearch:
+        """Run the search, and prepare the traces of its violations and witnesses."""
+        bfs = self.bfs
+        limits = bfs.limits
         stopped = self.in_memory.initial.stopped or self._run_bfs()
         is_cut_short = stopped is not None and stopped.cause not in ("depth", "states")
         depths = [level for level, _ in bfs.checkpoint.witnesses.values()]
@@ -150,7 +150,7 @@ class DiskExploration:
             # That search starts without symmetry reduction, so it may hit its limit before the violation.
             if bfs.memory_search.stats.violations:
                 self.search = bfs.memory_search
-                return self.in_memory.build_result(memory_stopped)
+                return self.in_memory.finish(memory_stopped)
         elif depths and bfs.report_witnesses and not bfs.checkpoint.paths and self._fits_in_memory(max(depths) + 1):
             bfs.memory_search = self._in_memory_search(max(depths) + 1)
             run_until_stopped(bfs.memory_search.run)
