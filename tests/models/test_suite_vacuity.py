@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import quorate_models
-from quorate.analyses.check.vacuity.vacuity import INVARIANT_KINDS, vacuous_invariants
+from quorate.analyses.check.vacuity.vacuity import vacuous_invariants
 from quorate.language.loading.finder import split_spec
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.parameter_sweeps import parse_parameters
@@ -34,7 +34,7 @@ def always_vacuous(suite):
             continue
         for point in parse_parameters(model, [f"{name}={value}" for name, value in entry.parameters.items()]).points:
             instance = model(**point)
-            invariants = {prop.name for prop in instance.model_properties() if prop.kind in INVARIANT_KINDS}
+            invariants = {prop.name for prop in instance.model_properties() if prop.is_any_invariant}
             undecided = invariants.intersection(entry.properties or invariants) - can_fail[protocol]
             flagged = set(vacuous_invariants(instance, sorted(undecided))) if undecided else set()
             vacuous[protocol] |= flagged

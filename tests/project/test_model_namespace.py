@@ -72,7 +72,7 @@ SHADOWS = {
 COMMANDS = [
     ("check ring.py:Ring", 0),
     ("check ring.py:Ring --audit --faults crash --only finished_peer_has_run", 0),
-    ("check ring.py:Broken --html report.html", 1),
+    ("check ring.py:Broken --report report.html", 1),
     ("prove ring.py:Ring", 0),
     ("simulate ring.py:Broken --seed 1", 1),
     ("show ring.py:Ring", 0),
@@ -85,7 +85,7 @@ def test_names_include_the_interpreter_and_the_declarations():
     assert {"successors", "choices", "at", "actions", "types", "variables", "lookup"} <= set(NAMES)
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("shadows", "command", "exit_code"),
     [*(("variables", *command) for command in COMMANDS), ("helpers", *COMMANDS[2])],

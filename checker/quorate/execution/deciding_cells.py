@@ -82,7 +82,7 @@ def _locate(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> tuple
         case ast.Name(id=name):
             return printer.locations.get(name, ()), True
         case ast.Attribute(value=ast.Name(id=name), attr=attribute) if isinstance(env.get(name), Model):
-            return ((attribute,) if attribute in env[name].variables else ()), True
+            return ((attribute,) if attribute in env[name]._meta.variables else ()), True
         case ast.Attribute(value=inner, attr=attribute):
             base, is_exact = _locate(inner, env, printer)
             return ((*base, attribute), True) if base and is_exact else (base, False)
