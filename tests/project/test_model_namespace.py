@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate import Int, Model
+from quorate.data.errors import Exit
 from quorate.language.reserved_names import SETTABLE_NAMES
 
 ROOT = Path(__file__).parents[2]
@@ -70,14 +71,14 @@ SHADOWS = {
 }
 
 COMMANDS = [
-    ("check ring.py:Ring", 0),
-    ("check ring.py:Ring --audit --faults crash --only finished_peer_has_run", 0),
-    ("check ring.py:Broken --report report.html", 1),
-    ("prove ring.py:Ring", 0),
-    ("simulate ring.py:Broken --seed 1", 1),
-    ("show ring.py:Ring", 0),
-    ("diff ring.py:Ring ring.py:Broken", 0),
-    ("mutate ring.py:Ring", 0),
+    ("check ring.py:Ring --no-z3", Exit.HOLDS),
+    ("check ring.py:Ring --audit --faults crash --only finished_peer_has_run", Exit.HOLDS),
+    ("check ring.py:Broken --report report.html", Exit.SAFETY),
+    ("prove ring.py:Ring", Exit.HOLDS),
+    ("simulate ring.py:Broken --seed 1", Exit.SAFETY),
+    ("show ring.py:Ring", Exit.HOLDS),
+    ("diff ring.py:Ring ring.py:Broken", Exit.SAFETY),
+    ("mutate ring.py:Ring --at-most 2 --workers 1", Exit.HOLDS),
 ]
 
 

@@ -139,7 +139,7 @@ def _run_pipeline(build: ModelBuild, properties: Sequence[str] | None, options: 
 
         # Search breadth-first, in memory or on disk. A long search starts the prover in another process.
         engine = _open_engine(run, stack)
-        prover = _open_prover(run, engine.search, stack)
+        prover = _open_prover(run, engine, stack)
         verdicts, seconds = engine.explore()
 
         # Replay each violation in CPython, which defines the semantics.
@@ -176,15 +176,15 @@ def _open_engine(run: Exploration, stack: ExitStack) -> Exploration | DiskExplor
     return engine
 
 
-def _open_prover(run: Exploration, search: ExploredSpace, stack: ExitStack) -> BackgroundProver | None:
-    """Return a prover that starts once `search` has run for a while, or None without `z3_time`. `stack` closes it."""
+def _open_prover(run: Exploration, engine: Exploration | DiskExploration, stack: ExitStack) -> BackgroundProver | None:
+    """Return a prover that starts once the search has run for a while, or None without `z3_time`. `stack` closes it."""
     from quorate.analyses.prove.background_prover import BackgroundProver
 
     if run.options.z3_time is None:
         return None
     prover = BackgroundProver(run.build, run.selected, run.start_time)
     stack.callback(prover.close)
-    search.on_long_search = prover.start
+    engine.search.on_long_search = prover.start
     return prover
 
 
