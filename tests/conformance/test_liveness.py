@@ -166,7 +166,7 @@ def placed(graph: Edges, model_class=Walk) -> Walk:
     for first in sorted(graph.start):
         state = {name: model.variables[name].check(value) for name, value in (values | {"here": first}).items()}
         initial.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
-    object.__setattr__(model, "initial_transitions", lambda: iter(initial))
+    model._interpreter.initial_transitions = lambda: iter(initial)
     return model
 
 
