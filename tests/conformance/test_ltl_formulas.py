@@ -113,13 +113,13 @@ class Case:
         for here in sorted(self.starts):
             state = {name: model.variables[name].check(one) for name, one in (values | {"here": here}).items()}
             found.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
-        object.__setattr__(model, "initial_transitions", lambda: iter(found))
+        model._interpreter.initial_transitions = lambda: iter(found)
         return model
 
     def verdict(self, formula, near, cache):
         model = self.model(near)
         prop = made(formula)
-        object.__setattr__(model, "model_properties", lambda: (prop,))
+        model._meta.model_properties = lambda: (prop,)
         return check(model, cache_dir=cache).properties[0].verdict
 
     def fair(self, loop, steps):
