@@ -10,6 +10,7 @@ from quorate.data.errors import Diagnostic, Exit, Span, join_names
 from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.obligations import CompleteSearch, Diagnosis
 from quorate.data.proof_scope import ProofScope
+from quorate.data.property_kinds import PropertyKind, ResultKind
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
 from quorate.data.reasons.coverage_warnings import CoverageWarning
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
@@ -43,7 +44,7 @@ class PropertyResult:
     """
 
     name: str
-    kind: str
+    kind: ResultKind
     verdict: Verdict
     doc: str = ""
     in_time: HoldsBeforeCutoff | None = None
@@ -429,7 +430,7 @@ class SkippedProperty:
     """A liveness, refinement or reachability property, which `prove` has not proved and its verdict ignores."""
 
     name: str
-    kind: str
+    kind: PropertyKind
 
 
 @dataclass(frozen=True, repr=False)

@@ -16,6 +16,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
+from quorate.language.call_graph import CallGraph
 from quorate.language.collections import Map, set_type
 from quorate.language.declarations import (
     MAX_SIZE,
@@ -32,7 +33,7 @@ from quorate.language.declarations import (
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property, reachable
 from quorate.language.reserved_names import error_at
-from quorate.language.source.parse_cache import find_function_def, referenced_names
+from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform import linearizability_templates as templates
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.modules import GeneratedModule
@@ -135,7 +136,7 @@ class Linearizability(Property):
                 if isinstance(member, Declaration | Property):
                     member.__set_name__(model, name)
             model._linearizability_members = members
-        elif shadowed := [name for name, member in inherited.items() if model.lookup(name) is not member]:
+        elif shadowed := [name for name, member in inherited.items() if model._meta.lookup(name) is not member]:
             message = f"{model.__name__} overrides {shadowed[0]}, which linearizable generates"
             raise error_at(model, CODE, message, shadowed[0], "choose another name")
         if sequential.apply is not None:
@@ -180,7 +181,7 @@ def _generate_members(model: Any, prop: Linearizability) -> dict[str, Any]:
     else:
         members["_apply"] = None
         records, result = {str(record.name): record for record in sequential.operations}, sequential.result
-        if any(model.lookup(name) is None for name in records):
+        if any(model._meta.lookup(name) is None for name in records):
             message = "each operation of linearizable must be a named record of the model"
             raise error_at(model, CODE, message, prop.name, "write Push = Record(item=Item) in the class body")
         for name, record in records.items():
@@ -268,7 +269,7 @@ def _compile_apply(model: Any, declared: FunctionType) -> FunctionType:
     """Return the user's `apply`, or its override, with a record in place of each returned pair."""
     name = declared.__name__
     is_method = any(vars(base).get(name) is declared for base in model.__mro__)
-    function = model.lookup(name) if is_method else declared
+    function = model._meta.lookup(name) if is_method else declared
     tree = copy.deepcopy(find_function_def(function)) if isinstance(function, FunctionType) else None
     if tree is None or len(tree.args.args) != 3:
         hint = f"write def {name}(self, state, operation) in the model's file"
@@ -290,17 +291,6 @@ def _compile_apply(model: Any, declared: FunctionType) -> FunctionType:
 
 
 def _variables_read(model: Any, function: FunctionType) -> list[str]:
-    """List the state variables that a function or its helpers read from their first parameter, the model."""
-    functions, variables = [function], []
-    for current in functions:  # the list grows
-        tree = find_function_def(current)
-        parameters = set(current.__code__.co_varnames[:1])
-        for node in ast.walk(tree) if tree else ():
-            if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name) and node.value.id in parameters:
-                member = model.lookup(node.attr)
-                variables += [node.attr] if isinstance(member, Declaration) and member.is_variable else []
-        for name in referenced_names(current.__code__):
-            for helper in (getattr(model.lookup(name), "fget", model.lookup(name)), current.__globals__.get(name)):
-                if isinstance(helper, FunctionType) and helper not in functions:
-                    functions.append(helper)
-    return variables
+    """List the state variables that a function or its helpers read from the model."""
+    variables = {name for name, declared in model._declarations(Declaration).items() if declared.is_variable}
+    return [name for name in CallGraph(model).model_attributes([function]) if name in variables]

@@ -67,7 +67,7 @@ def _parameters_in(side: Any) -> Iterator[Param]:
 def active_assumptions(model: Model) -> dict[str, Assume]:
     """Return, by name, the assumptions that proofs of `model` make: those that its own parameter values satisfy."""
     declared: dict[str, Assume] = model._declarations(Assume)
-    return {name: entry for name, entry in declared.items() if entry._holds(model.parameters_in_use)}
+    return {name: entry for name, entry in declared.items() if entry._holds(model._meta.parameters_in_use)}
 
 
 def assumed_parameters(model: Model) -> set[str]:
@@ -77,5 +77,5 @@ def assumed_parameters(model: Model) -> set[str]:
 
 def satisfies_assumptions(model: Model, changes: Mapping[str, Constant]) -> bool:
     """Return True if the active assumptions of `model` still hold after the given changes to its parameter values."""
-    values = {**model.parameters_in_use, **changes}
+    values = {**model._meta.parameters_in_use, **changes}
     return all(entry._holds(values) for entry in active_assumptions(model).values())

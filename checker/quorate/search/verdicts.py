@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 from quorate.codegen.coverage import condition_sites, decode_coverage
 from quorate.codegen.kernel import Kernel
@@ -67,6 +68,13 @@ from quorate.search.results import ExploredSpace
 from quorate.search.temporal import TemporalChecker, can_check_temporal
 
 
+class SafetyResults(NamedTuple):
+    """The verdicts on the `declared` state and step properties, and the `implicit` ones on deadlocks and faults."""
+
+    declared: list[PropertyResult]
+    implicit: list[PropertyResult]
+
+
 class CheckResultBuilder:
     """A builder of the `CheckResult` for a search. It replays counterexamples and checks temporal properties."""
 
@@ -80,24 +88,36 @@ class CheckResultBuilder:
         initial_cuts: dict[Span, int],
         cache_dir: Path | None,
     ) -> None:
-        self.model, self.kernel, self.search = model, kernel, search
+        self.model = model
+        self.kernel = kernel
+        self.search = search
         self.selected = tuple(prop for prop in selected if prop is not NO_LOCK_CYCLE)
         self.safety = non_temporal_properties(selected)
         self.temporal = tuple(prop for prop in selected if prop.is_temporal)
         self.cache_dir = cache_dir
-        self.stats, self.stopped = search.stats, stopped
+        self.stats = search.stats
+        self.stopped = stopped
         self.replayer = TraceReplayer(model, kernel, search, self.safety)
         self.cuts = collect_cuts(model, kernel, search, initial_cuts)
         self.ended_early = stopped is not None
-        self.liveness_seconds, self.graph_bytes = 0.0, 0
+        self.liveness_seconds = 0.0
+        self.graph_bytes = 0
         self.full_graph_uses: tuple[FullGraphUse, ...] = ()
         self._handle_overflow()
         if self.stopped is None and not search.is_fully_expanded:
             self.stopped = Inconclusive(StoppedAtViolation())
 
     def build(self, seconds: Seconds, *, deadlock: bool) -> CheckResult:
-        search, stats, levels = self.search, self.stats, self.search.levels
-        results = self._property_results(deadlock)
+        """Replay the violations, decide the temporal properties, and assemble the result."""
+        return self.assemble(self.replay_safety(deadlock=deadlock), self.decide_liveness(), seconds)
+
+    def assemble(self, safety: SafetyResults, liveness: list[PropertyResult], seconds: Seconds) -> CheckResult:
+        """Combine the verdicts, in the order of the selected properties, with the statistics of the search."""
+        search = self.search
+        stats = self.stats
+        levels = search.levels
+        by_name = {result.name: result for result in (*safety.declared, *liveness)}
+        results = (*(by_name[prop.name] for prop in self.selected), *safety.implicit)
         # Include the verdict on the whole state space, since a witness does not show that the search was complete.
         is_ltl = [result.kind in TEMPORAL_KINDS for result in results]
         ordered = [result.verdict for _, result in sorted(zip(is_ltl, results, strict=True), key=lambda pair: pair[0])]
@@ -106,7 +126,7 @@ class CheckResultBuilder:
         growth = variable_growth(search) if self.ended_early else ()
         return CheckResult(
             model=type(self.model).__name__,
-            parameters=self.model.parameter_values,
+            parameters=self.model._meta.parameter_values,
             verdict=worst_verdict(verdicts),
             states=States(
                 generated=search.generated,
@@ -205,7 +225,7 @@ class CheckResultBuilder:
         if not self.search.is_fully_expanded:
             yield from self._lint_warnings(("Q904",))
             return
-        variables = list(self.model.variables)
+        variables = list(self.model._meta.variables)
         frozen = {variables[index] for index in write_set(tuple(action.body for action in self._disabled_actions))}
         # The search has measured which actions fire and which variables change, so skip the static guesses.
         yield from self._lint_warnings(("Q901", "Q903", "Q904", "Q908"))
@@ -223,7 +243,7 @@ class CheckResultBuilder:
 
     def _lint_warnings(self, excluded: tuple[str, ...]) -> tuple[Diagnostic, ...]:
         """Return the static warnings about the model's source, except those with an `excluded` code."""
-        if len(self.selected) < len(self.model.model_properties()):
+        if len(self.selected) < len(self.model._meta.model_properties()):
             # Unread variables can be identified only if every property was compiled.
             return tuple(crashed_timer_warnings(self.model, self.kernel.system))
         diagnostics = lint_warnings(self.model, self.kernel.system)
@@ -265,14 +285,15 @@ class CheckResultBuilder:
             return self._default_verdict()
         if self.stopped is not None and self.stopped.cause != "walks":
             return self.stopped
-        declared, name = self.model.model_properties(), type(self.model).__name__
+        declared, name = self.model._meta.model_properties(), type(self.model).__name__
         if not declared:
             return Vacuous(NoProperty(name, tuple(undecorated_invariants(self.model))))
         return Vacuous(
             OnlyTemporalProperties(name) if all(prop.is_temporal for prop in declared) else NoPropertyChosen()
         )
 
-    def _property_results(self, deadlock: bool) -> tuple[PropertyResult, ...]:
+    def replay_safety(self, *, deadlock: bool) -> SafetyResults:
+        """Return the verdicts that the search decided, replaying each counterexample and witness in CPython."""
         violations: dict[int | None, Verdict] = {}
         implicit: list[PropertyResult] = []
         for violation in self.stats.violations:
@@ -282,17 +303,21 @@ class CheckResultBuilder:
             if trace.kind == "deadlock":
                 if not any(result.kind == "deadlock" for result in implicit):
                     implicit.append(_deadlock_result(Violated(trace)))
-            elif violation.kind in ("invariant", "step_invariant"):
+            elif violation.is_any_invariant:
                 violations[violation.property] = Violated(trace)
             else:
                 implicit.append(fault_result(trace))
         if deadlock and not any(result.kind == "deadlock" for result in implicit):
             implicit.append(_deadlock_result(self._default_verdict()))
         safety = [self._safety_result(i, prop, violations.get(i)) for i, prop in enumerate(self.safety)]
+        return SafetyResults(safety, implicit)
+
+    def decide_liveness(self) -> list[PropertyResult]:
+        """Decide the temporal properties on the explored state graph, replaying each lasso in CPython."""
         start = time.perf_counter()
-        by_name = {result.name: result for result in (*safety, *self._check_temporal_properties())}
+        results = self._check_temporal_properties()
         self.liveness_seconds = time.perf_counter() - start
-        return (*(by_name[prop.name] for prop in self.selected), *implicit)
+        return results
 
     def _check_temporal_properties(self) -> list[PropertyResult]:
         if not (self.temporal and can_check_temporal(self.search)):
@@ -346,7 +371,7 @@ def collect_cuts(model: Model, kernel: Kernel, search: ExploredSpace, initial_cu
     for site, count in zip(kernel.system.sites, search.stats.cuts, strict=False):
         if site.kind == "within" and count:
             counts[site.span] = counts.get(site.span, 0) + count
-    constraints = zip(model.constraints(), search.stats.dropped, strict=False)
+    constraints = zip(model._meta.constraints(), search.stats.dropped, strict=False)
     return (
         *(Cut(span.text(), count, span) for span, count in counts.items()),
         *(Cut(constraint.name, count) for constraint, count in constraints if count),

@@ -22,6 +22,7 @@ from quorate.compiler.lowering.scope import ModelRef, Scope, SharedScope, Static
 from quorate.compiler.lowering.statements import lower_block
 from quorate.compiler.lowering.values import as_value, lower_as
 from quorate.compiler.lowering.versions import version_guards
+from quorate.data.property_kinds import PropertyKind, state_count
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.language.actions import Action
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
@@ -95,7 +96,7 @@ def lower_action(ctx: LoweringContext, action: Action, network: int | None, mess
     scope = ctx.scope
     function = ctx.scope.function
     parameters = function.parameters
-    error = signature_error(action, function, ctx.model.types)
+    error = signature_error(action, function, ctx.model._meta.types)
     if error is not None:
         min_parameters = 1 if action.message is None else 2
         if error.diagnostic.code != "Q601" or len(parameters) < min_parameters:
@@ -151,7 +152,7 @@ def _check_domain_type(ctx: LoweringContext, action: Action, contents: StateDoma
 def _state_collection_domain(ctx: LoweringContext, contents: StateDomain, choices: Sequence[ir.Choice]) -> ir.Domain:
     """Return the domain of the distinct elements of a collection in the state."""
     arguments = {choice.name: ir.Local(choice.domain.type, choice.slot) for choice in choices}
-    value: ir.Expr = ir.Variable(ctx.model.variables[contents.name], ctx.shared.variables.index(contents.name))
+    value: ir.Expr = ir.Variable(ctx.model._meta.variables[contents.name], ctx.shared.variables.index(contents.name))
     for key in contents.keys:
         assert isinstance(value.type, MapType)
         value = ir.Index(value.type.value_type, value, arguments[key], ctx.new_site("key", None, is_written=False))
@@ -182,17 +183,17 @@ def _message_domain(
 ) -> ir.Elements:
     if network is None or message is None:
         raise ctx.error("Q603", f"no network carries {declared.describe()}", None, "list it in Network(...)")
-    kind = list(ctx.model.variables.values())[network]
+    kind = list(ctx.model._meta.variables.values())[network]
     assert isinstance(kind, NetworkType)
     return ir.Elements(message, ir.Variable(kind.contents, network), kind.messages.index(message))
 
 
-def lower_property(ctx: LoweringContext, name: str, kind: str) -> ir.PropertyIR:
+def lower_property(ctx: LoweringContext, name: str, kind: PropertyKind) -> ir.PropertyIR:
     function = ctx.scope.function
     scope = ctx.scope
     defaults = function.code.__defaults__ or ()
     parameters = function.parameters[: len(function.parameters) - len(defaults)]
-    arity = 2 if kind == "step_invariant" else 1
+    arity = state_count(kind)
     if len(parameters) != arity:
         expected = "two parameters, the old and the new state" if arity == 2 else "one parameter, the model"
         hint = f"write def {name}(old, new)"
@@ -233,5 +234,5 @@ def lower_property(ctx: LoweringContext, name: str, kind: str) -> ir.PropertyIR:
 def stored_variable_types(model: Model) -> tuple[tuple[str, Type], ...]:
     """Return the name and stored type of each state variable. A network's is its collection of messages."""
     return tuple(
-        (name, kind.contents if isinstance(kind, NetworkType) else kind) for name, kind in model.variables.items()
+        (name, kind.contents if isinstance(kind, NetworkType) else kind) for name, kind in model._meta.variables.items()
     )

@@ -71,7 +71,7 @@ def _lower_name(ctx: LoweringContext, node: ast.Name) -> Lowered:
             return StaticValue(namespace[node.id])
     if node.id in scope.function.bound_names:
         raise ctx.error("Q202", f"{node.id} may be unassigned here", node, "assign to it on every path")
-    if type(ctx.model).lookup(node.id) is not None:
+    if type(ctx.model)._meta.lookup(node.id) is not None:
         model = next((name for name, binding in scope.names.items() if isinstance(binding, ModelRef)), "self")
         fix = f"did you mean {model}.{node.id}?"
         raise ctx.error("Q208", f"{node.id} is an attribute of the model, not a local or global name", node, fix)
@@ -144,20 +144,24 @@ def _lower_model_attribute(ctx: LoweringContext, owner: ModelRef, state: int, no
     model = ctx.model
     if model._has_history:
         check_history_access(ctx, name, node)
-    if name in model.variables:
-        kind = model.variables[name]
+    if name in model._meta.variables:
+        kind = model._meta.variables[name]
         # A network lowers to its contents. Callers recover the network type from the variable index.
         inner = kind.contents if isinstance(kind, NetworkType) else kind
         return ir.Variable(inner, ctx.shared.variables.index(name), state)
-    if name in model.types:
-        kind = model.types[name]
+    if name in model._meta.types:
+        kind = model._meta.types[name]
         return ir.Const(kind, 0) if isinstance(kind, NodeType) and kind.is_party else StaticValue(kind)
-    declared = type(model).lookup(name)
+    declared = type(model)._meta.lookup(name)
     if isinstance(declared, Expression):
         return lower_parameter(ctx, declared)
     if declared is None:
         is_store = isinstance(node.ctx, ast.Store)
-        names = model.variables if is_store else [*model.types, *model.parameters_in_use, *vars(type(model))]
+        names = (
+            model._meta.variables
+            if is_store
+            else [*model._meta.types, *model._meta.parameters_in_use, *vars(type(model))]
+        )
         hint = did_you_mean(name, names) or f"declare it in the class body, as in {name} = Int(0, 3, init=0)"
         if name.startswith("__"):
             hint = "use one leading underscore: Python mangles names that start with two"
@@ -171,10 +175,10 @@ def _lower_model_attribute(ctx: LoweringContext, owner: ModelRef, state: int, no
 
 def check_history_access(ctx: LoweringContext, name: str, node: ast.AST | None) -> None:
     """Reject a history variable outside lemmas and history updates."""
-    declared = type(ctx.model).lookup(name)
+    declared = type(ctx.model)._meta.lookup(name)
     if not isinstance(declared, Declaration) or not declared._is_history:
         return
-    if (ctx.sees_history or ctx.model._watches_lemma) and name in ctx.model.variables:
+    if (ctx.sees_history or ctx.model._watches_lemma) and name in ctx.model._meta.variables:
         return
     message = f"{name} is a history variable, but {ctx.call_stack[0].__name__} depends on it here"
     hint = (

@@ -66,4 +66,4 @@ class SharedScope:
 
     @property
     def variables(self) -> list[str]:
-        return list(self.model.variables)
+        return list(self.model._meta.variables)

@@ -54,7 +54,7 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
         raise ctx.error("Q504", "the state cannot be changed here", node, advice)
     match node:
         case ast.Attribute(ast.Name() as name, attribute) if isinstance(ctx.scope.names.get(name.id), ModelRef):
-            if attribute not in ctx.model.variables:
+            if attribute not in ctx.model._meta.variables:
                 ctx.lower(node)  # Raises a more specific error if the attribute does not exist.
                 raise _not_a_variable_error(ctx, attribute, node)
             idx = ctx.shared.variables.index(attribute)
@@ -94,15 +94,15 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
 
 def _not_a_variable_error(ctx: LoweringContext, name: str, node: ast.AST) -> CompileError:
     """Return the compile error for writing to a model attribute that is not a state variable."""
-    if name in ctx.model.parameters():
+    if name in ctx.model._meta.parameters():
         hint = "make it a state variable: declare it as Int(lo, hi, init=...)"
         return ctx.error("Q501", f"{name} is a parameter and cannot be assigned", node, hint)
-    if name in ctx.model.types:
+    if name in ctx.model._meta.types:
         message = f"{name} is a type, not a state variable"
         return ctx.error("Q502", message, node, f"give it init=... to make {name} a state variable")
-    declared = type(ctx.model).lookup(name)
+    declared = type(ctx.model)._meta.lookup(name)
     is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
-    suggestion = did_you_mean(name, ctx.model.variables) if is_method else None
+    suggestion = did_you_mean(name, ctx.model._meta.variables) if is_method else None
     hint = suggestion or f"declare it as one: {name} = {suggest_declaration(declared)}"
     return ctx.error("Q502", f"{name} is not a state variable", node, hint)
 

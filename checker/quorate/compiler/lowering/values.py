@@ -101,7 +101,7 @@ def to_constant(value: Any) -> ir.Expr | None:
 
 def lower_parameter(ctx: LoweringContext, declared: int | Expression) -> Lowered:
     """Evaluate an expression over model parameters to an IR constant, which also records the expression."""
-    value = evaluate_constant(declared, ctx.model.parameters_in_use)
+    value = evaluate_constant(declared, ctx.model._meta.parameters_in_use)
     constant = to_constant(value)
     resolver = ctx.model._resolver
     try:
@@ -209,7 +209,7 @@ def network_type(ctx: LoweringContext, value: ir.Expr) -> NetworkType | None:
     """Return the declared type if `value` is a network variable, or else None."""
     if not isinstance(value, ir.Variable):
         return None
-    kind = ctx.model.variables[ctx.shared.variables[value.index]]
+    kind = ctx.model._meta.variables[ctx.shared.variables[value.index]]
     return kind if isinstance(kind, NetworkType) else None
 
 

@@ -51,7 +51,7 @@ def _new_version_type(ctx: LoweringContext, node: object) -> VersionType | None:
     match node:
         case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "new"), [], []):
             if isinstance(ctx.scope.names.get(owner), ModelRef):
-                kind = ctx.model.types.get(name)
+                kind = ctx.model._meta.types.get(name)
                 return kind if isinstance(kind, VersionType) and kind.base_version_type == kind else None
     return None
 
@@ -77,7 +77,7 @@ def _allocate_version(ctx: LoweringContext, name: str, kind: VersionType, node: 
 def _version_counter(ctx: LoweringContext, kind: VersionType) -> ir.Variable:
     """Return the state variable that counts the allocated versions of a type."""
     name = version_counter_name(kind)
-    return ir.Variable(ctx.model.variables[name], ctx.shared.variables.index(name))
+    return ir.Variable(ctx.model._meta.variables[name], ctx.shared.variables.index(name))
 
 
 def version_guards(ctx: LoweringContext, choices: list[ir.Choice]) -> Iterator[ir.Guard]:

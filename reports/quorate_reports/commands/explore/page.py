@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from markupsafe import Markup
 
 from quorate.data.errors import QuorateError, UsageError
+from quorate.data.property_kinds import PropertyKind
 from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds
@@ -132,7 +133,9 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
 
 def render_start_page(explorer: ModelExplorer, expression: str, status: CheckStatus | None) -> str:
     states = [state.to_data() for state in explorer.initial_states]
-    varying = [name for name in explorer.model.variables if any(state[name] != states[0][name] for state in states)]
+    varying = [
+        name for name in explorer.model._meta.variables if any(state[name] != states[0][name] for state in states)
+    ]
     choices = [
         (
             index + 1,
@@ -189,9 +192,9 @@ def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
 def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyValue]:
     """Evaluate the state properties in the last of `states`, and the step invariants on the last step."""
     values = []
-    for prop in model.model_properties():
-        views = [model.at(state) for state in (states[-2:] if prop.kind == "step_invariant" else states[-1:])]
-        if prop.kind == "step_invariant" and len(views) < 2:
+    for prop in model._meta.model_properties():
+        views = [model._interpreter.at(state) for state in (states[-2:] if prop.is_step_invariant else states[-1:])]
+        if prop.is_step_invariant and len(views) < 2:
             continue
         if prop.kind == "refines":
             # Refinement relates steps to another model, so it has no value in a single state.
@@ -205,7 +208,7 @@ def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyV
     return values
 
 
-def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
+def _evaluate_condition(kind: PropertyKind, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
     label = kind.replace("_", " ")
     try:
         value = condition_holds(condition, *views)
@@ -221,6 +224,6 @@ def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: 
 
 def _render_html(template: str, model: Model, **values: Any) -> str:
     name = printable(type(model).__name__)
-    parameters = [(printable(key), format_value(value)) for key, value in model.parameter_values.items()]
+    parameters = [(printable(key), format_value(value)) for key, value in model._meta.parameter_values.items()]
     values |= {"title": f"{name}: explore", "model": name, "parameters": parameters}
     return render_page(template, script="explore.js", policy=CONTENT_SECURITY_POLICY, **values)

@@ -49,5 +49,8 @@ def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ..
     if instance.expected is not None:
         return ()
     given = {text.partition("=")[0].strip() for text in parameters}
-    numeric = [*(name for name, p in instance.parameters().items() if p.choices is None), *instance._node_counts()]
+    numeric = [
+        *(name for name, p in instance._meta.parameters().items() if p.choices is None),
+        *instance._meta.node_counts(),
+    ]
     return tuple(name for name in numeric if name not in given)

@@ -40,7 +40,7 @@ def describe_model(entry: SuiteEntry, instance: Model) -> ModelFacts:
         for name, declared in instance._declared.items()
         if isinstance(declared, Node) and not isinstance(declared, Party)
     }
-    numbers = {name: value for name, value in instance.parameter_values.items() if type(value) is int} | sizes
+    numbers = {name: value for name, value in instance._meta.parameter_values.items() if type(value) is int} | sizes
     nodes = next(iter(sizes), None)
     size = 0 if nodes is None else numbers.pop(nodes)
     lineage = tuple(map(_class_identity, user_classes(model)))

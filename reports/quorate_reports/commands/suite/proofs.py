@@ -58,7 +58,9 @@ def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequenc
     match result.verdict:
         case Vacuous(reason):
             return reason
-        case Violated(trace) if any(trace.parameters.get(name) != model.parameter_values.get(name) for name in omitted):
+        case Violated(trace) if any(
+            trace.parameters.get(name) != model._meta.parameter_values.get(name) for name in omitted
+        ):
             return f"{trace_headline(trace)} with {format_parameters(trace.parameters)}"
         case _:
             return None

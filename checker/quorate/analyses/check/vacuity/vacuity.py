@@ -15,8 +15,6 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.params import Param, increment_parameters
 
-INVARIANT_KINDS = ("invariant", "step_invariant")
-
 
 def vacuous_invariants(
     model: Model | type[Model] | ModelBuild,
@@ -37,7 +35,7 @@ def vacuous_invariants(
     chosen = select_properties(build.model, properties)
     system = build.system(chosen)
     compiled = {prop.name: prop for prop in system.properties}
-    invariants = [prop for prop in chosen if prop.kind in INVARIANT_KINDS]
+    invariants = [prop for prop in chosen if prop.is_any_invariant]
     conditions = [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
     answers = check_validity(conditions, build.cache_dir, interrupted)
     vacuous = [prop.name for prop, is_valid in zip(invariants, answers, strict=True) if is_valid]
@@ -61,10 +59,10 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
 def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
     """Yield one `{name: value + 1}` override for each integer parameter and each count of symmetric nodes."""
     # asymmetric nodes have fixed roles, so their number is not a free parameter
-    counts: dict[str, Param] = {name: count for name, count in model._node_counts().items() if count.name == name}
-    symmetric = {name: count for name, count in counts.items() if model.lookup(name).symmetric is not False}
-    current = {name: count.default for name, count in symmetric.items()} | model.parameter_values
-    for name, value in increment_parameters({**symmetric, **model.parameters()}, current).items():  # type: ignore[arg-type]
+    counts: dict[str, Param] = {name: count for name, count in model._meta.node_counts().items() if count.name == name}
+    symmetric = {name: count for name, count in counts.items() if model._meta.lookup(name).symmetric is not False}
+    current = {name: count.default for name, count in symmetric.items()} | model._meta.parameter_values
+    for name, value in increment_parameters({**symmetric, **model._meta.parameters()}, current).items():  # type: ignore[arg-type]
         yield {name: value}
 
 
@@ -72,6 +70,6 @@ def _compile_at(build: ModelBuild, values: Mapping[str, int], names: Sequence[st
     """Compile the named invariants at other parameter values. Return an empty list if the model rejects the values."""
     try:
         model = build.with_parameters(values).model
-        return compile_invariants(model, [prop for prop in model.model_properties() if prop.name in names])
+        return compile_invariants(model, [prop for prop in model._meta.model_properties() if prop.name in names])
     except QuorateError:
         return []

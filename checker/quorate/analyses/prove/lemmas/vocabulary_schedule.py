@@ -35,7 +35,7 @@ def vocabulary_schedule(
     parameters. The flag is True if some atoms count the nodes that can still join a quorum. The atoms of
     `conditions` are included like those of the invariants."""
     cache, templates = dict[Atom, Property](), extract_templates(build.model, conditions)
-    nodes = {*build.model._node_counts(), *fixed}
+    nodes = {*build.model._meta.node_counts(), *fixed}
     # In voting protocols, many clauses hold with three ballots but fail with four.
     sized = grow_to_fit(build, NODE_VARIABLES, nodes, IntType)
     choosable = list(choosable_templates(sized, templates, cache, budget))

@@ -29,7 +29,7 @@ class LivenessClaim:
         """Return the claim for each value of its quantified arguments in `model`, or else the claim itself."""
         if not self.prop.each:
             return [self]
-        expanded = (prop for prop in model.model_properties() if prop.name.startswith(f"{self.name}("))
+        expanded = (prop for prop in model._meta.model_properties() if prop.name.startswith(f"{self.name}("))
         return [claim for prop in expanded if (claim := as_claim(prop)) is not None]
 
 
@@ -54,4 +54,4 @@ def as_claim(prop: Property) -> LivenessClaim | None:
 
 def declared_claims(model: Model) -> list[LivenessClaim]:
     """Return the claims of a model's class, in order of declaration."""
-    return [claim for prop in type(model).model_properties() if (claim := as_claim(prop)) is not None]
+    return [claim for prop in type(model)._meta.model_properties() if (claim := as_claim(prop)) is not None]

@@ -111,7 +111,7 @@ class LivenessDecider:
         prover, model = self.prover, self.prover.build.model
         # Vary only named node counts and bounds unless more is required: other parameters may be related, as quorum
         # sizes are, and Node(2) may mean exactly two.
-        fixed = ({*generalizable_parameters(model)} - {*node_count_parameters(model)}) | {*model._node_counts()}
+        fixed = ({*generalizable_parameters(model)} - {*node_count_parameters(model)}) | {*model._meta.node_counts()}
         varied = [name for name in free if name in self.required or name not in fixed]
         prover.log(f"searching for a counterexample to {prover.claim.name}")
         effort = THOROUGH_SEARCH if self.is_goal else GLANCE

@@ -153,7 +153,7 @@ def _closed(formula: BoolTerm) -> BoolTerm:
 
 def find_fair_steps(solver: LivenessSolver) -> tuple[list[FairStep], list[FairnessNotUsed]]:
     """Return the fair actions that a proof may rely on, and the reason for each of the others."""
-    by_name = {action.name: action for action in solver.model.actions if action.kind != "init" and action.fair}
+    by_name = {action.name: action for action in solver.model._meta.actions if action.kind != "init" and action.fair}
     # A handler has one action in the IR for each message type and network.
     declared = [by_name.get(action.name) for action in solver.system.actions]
     usable: list[FairStep] = []

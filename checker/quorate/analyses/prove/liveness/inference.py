@@ -79,7 +79,7 @@ class _StuckStateSearch(ClauseSearch):
 
     def render(self, clauses: Iterable[Clause]) -> tuple[FoundLemma, ...]:
         """Render clauses as lemmas called `progress_lemma_N`, skipping names that the model already uses."""
-        taken = {prop.name for prop in (*self.properties, *self.build.model.model_properties())}
+        taken = {prop.name for prop in (*self.properties, *self.build.model._meta.model_properties())}
         names = (name for number in range(1, 10**6) if (name := f"progress_lemma_{number}") not in taken)
         return tuple(clause_to_lemma(c, self.vocabulary, name) for c, name in zip(clauses, names, strict=False))
 

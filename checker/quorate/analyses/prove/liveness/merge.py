@@ -21,7 +21,7 @@ def result_without_invariants(model: Model) -> ProofResult:
     """Return the result to which `add_liveness` adds if only liveness properties were named."""
     return ProofResult(
         model=type(model).__name__,
-        parameters=model.parameter_values,
+        parameters=model._meta.parameter_values,
         unbounded=(),
         verdict=Vacuous(NoVerdicts()),
         properties=PropertyResults(),

@@ -116,7 +116,7 @@ def _decide_claims(request: LivenessRequest, options: LivenessOptions, budget: W
 def _usable_invariants(request: LivenessRequest, lemmas: Sequence[Property] | None) -> list[Property]:
     """Return the invariants and lemmas that a proof may try to use: all that are not left out and read no history."""
     model = request.build.model
-    declared = [*model.model_properties(), *(model.model_lemmas() if lemmas is None else lemmas)]
+    declared = [*model._meta.model_properties(), *(model._meta.model_lemmas() if lemmas is None else lemmas)]
     invariants = [prop for prop in dict.fromkeys(declared) if prop.kind == "invariant" and prop._is_provable]
     if request.properties == []:
         # No proof of invariants has checked these names.
@@ -137,4 +137,4 @@ def _without_history(build: ModelBuild) -> ModelBuild:
     base = cls.__mro__[1]
     if vars(base).get("_class_with_history") is not cls:
         return build
-    return ModelBuild(base(**build.model.parameters_in_use), build.cache_dir)
+    return ModelBuild(base(**build.model._meta.parameters_in_use), build.cache_dir)

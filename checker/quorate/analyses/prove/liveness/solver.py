@@ -134,9 +134,9 @@ class LivenessSolver(ParameterizedSolver):
 
 
 def _refuse_unsupported_model(model: Model) -> None:
-    for constraint in model.constraints():
+    for constraint in model._meta.constraints():
         raise CannotEncode(f"the @constraint {constraint.name} cuts runs off")
-    for name in model.variables:
+    for name in model._meta.variables:
         if model._declared[name]._is_history:
             raise CannotEncode(f"the history variable {name} would count as a change of state")
 

@@ -41,7 +41,7 @@ class StuckStateFinder:
         self.assumes_premise = assumes_premise
         self.instances = claim.instances(self.model)
         self.encoding = ModelEncoding(build, ())
-        self.fair = {action.name for action in self.model.actions if action.kind != "init" and action.fair}
+        self.fair = {action.name for action in self.model._meta.actions if action.kind != "init" and action.fair}
         self._conditions: dict[Property, BoolTerm] = {}
         idle = [
             self._is_idle(number)
@@ -70,7 +70,7 @@ class StuckStateFinder:
         """Return a trace of this one state, with the reason why the goal is false."""
         instance = self._pending_instance(state)
         assert instance is not None
-        reason = explain_property(Property("invariant", instance.goal), self.model.at(state))
+        reason = explain_property(Property("invariant", instance.goal), self.model._interpreter.at(state))
         return Participants(self.model).trace("run", instance.name, Execution(state), reason=reason)
 
     def _pending_conditions(self, instance: LivenessClaim) -> list[tuple[Property, bool]]:
@@ -81,7 +81,7 @@ class StuckStateFinder:
         return conditions
 
     def _pending_instance(self, state: State) -> LivenessClaim | None:
-        view = self.model.at(state)
+        view = self.model._interpreter.at(state)
         for instance in self.instances:
             if all(holds_natively(prop, view) == value for prop, value in self._pending_conditions(instance)):
                 return instance

@@ -87,10 +87,10 @@ class _EnablednessValidator(EncodingValidator):
         """Compare whether any step of an action changes the state, which tests the quantifier over its arguments. A
         handler has one of the `parts` for each message type and network."""
         name = parts[0].name
-        [action] = [action for action in self.model.actions if action.name == name]
+        [action] = [action for action in self.model._meta.actions if action.name == name]
         if math.prod(kind.cardinality for kind in action.arguments.values()) > MAX_ARGUMENTS:
             return
-        steps = list(self.model.transitions(state, only=name))
+        steps = list(self.model._interpreter.transitions(state, only=name))
         if any(step.state is None for step in steps):
             # A proof does not cover states in which a step fails or is pruned.
             return

@@ -62,7 +62,9 @@ RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
 """Retries after a timeout: (use only the selected hypotheses, fraction of the resource limit, z3 options). z3 finds a
 proof quickly or never, so several short tries beat one long try."""
 
-TRANSACTION_REFUSAL = "cannot generalize the transaction "
+
+class UnsupportedTransaction(Diagnostic):
+    """The diagnostic for a transaction that can be encoded only at fixed parameter values."""
 
 
 class ParameterizedSolver:
@@ -104,8 +106,8 @@ class ParameterizedSolver:
                 diagnostic = unsupported_diagnostic(error, self.system, action)
                 if (method := transaction_of(self.model, action.name)) is not None:
                     # The construct at fault is in the code generated for the statement.
-                    message = f"{TRANSACTION_REFUSAL}{method}: its statements need fixed parameter values"
-                    diagnostic = dataclasses.replace(diagnostic, message=message)
+                    message = f"cannot generalize the transaction {method}: its statements need fixed parameter values"
+                    diagnostic = UnsupportedTransaction(diagnostic.code, message, diagnostic.span, diagnostic.hint)
                 yield diagnostic
         if (error := _encoding_error(lambda: self.initial_steps)) is not None:
             yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
@@ -178,13 +180,13 @@ class ParameterizedSolver:
 
     def _check_trivial(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds in every well-typed state."""
-        if self.properties[query.goal].kind == "step_invariant":
+        if self.properties[query.goal].is_step_invariant:
             return QueryAnswer("no", 0.0)
         return self._refute([not_(self.hypothesis(query.goal))], {}, query, start, quick=True)
 
     def _check_initiation(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds in all initial states."""
-        if self.properties[query.goal].kind == "step_invariant":
+        if self.properties[query.goal].is_step_invariant:
             return QueryAnswer("yes", 0.0)
         for init in self.initial_steps:
             answer = self._refute([init.enabled, not_(self.encode_property(query.goal, init.after))], {}, query, start)
@@ -195,7 +197,7 @@ class ParameterizedSolver:
     def _check_consecution(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds after a step from any state that satisfies the hypotheses."""
         assumed = {n: self.hypothesis(n) for n in query.hypotheses}
-        is_step_invariant = self.properties[query.goal].kind == "step_invariant"
+        is_step_invariant = self.properties[query.goal].is_step_invariant
         if not is_step_invariant:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":

@@ -196,8 +196,8 @@ class EncodingValidator:
     def _types(self) -> Iterator[tuple[Type, Type]]:
         general, concrete = self.solver.model, self.model
         yield from zip(self._kinds, (kind for _, kind in stored_variable_types(concrete)), strict=True)
-        yield from zip(general.types.values(), concrete.types.values(), strict=True)
-        for action, concrete_action in zip(general.actions, concrete.actions, strict=True):
+        yield from zip(general._meta.types.values(), concrete._meta.types.values(), strict=True)
+        for action, concrete_action in zip(general._meta.actions, concrete._meta.actions, strict=True):
             yield from zip(action.arguments.values(), concrete_action.arguments.values(), strict=True)
 
     def _cached(self, key: Any, make: Callable[[], Any]) -> Any:
@@ -251,7 +251,7 @@ class EncodingValidator:
             # Encoding a property after a step is costly, so the invariants are checked round-robin, one per step.
             invariant = next(self._next_invariant, None) if self.structure.work < self.budget else None
             for goal in self.goals:
-                if goal == invariant or self.solver.properties[goal].kind == "step_invariant":
+                if goal == invariant or self.solver.properties[goal].is_step_invariant:
                     self._check_property(goal, index, state, step.state)
             self._check_axioms(state)
 
@@ -298,7 +298,7 @@ class EncodingValidator:
     ) -> Iterator[tuple[str, TermNode, Any, Any]]:
         """Yield the variable, term, environment and native value of each scalar in the successor state."""
         assert step.state is not None
-        for index, (name, native) in enumerate(zip(self.model.variables, step.state._values, strict=True)):
+        for index, (name, native) in enumerate(zip(self.model._meta.variables, step.state._values, strict=True)):
             symbolic, old = encoded.after[index], None if state is None else state._values[index]
             if symbolic is self.solver.before[index] and native == old:
                 continue
@@ -321,9 +321,9 @@ class EncodingValidator:
     def _check_property(self, goal: int, action: int | None, old: State, new: State) -> None:
         """Compare a property with its encoding in the loaded state `old`, or after `action` leads to `new`."""
         prop, solver, structure = self.solver.properties[goal], self.solver, self.structure
-        is_step = prop.kind == "step_invariant"
+        is_step = prop.is_step_invariant
         after = solver.before if action is None else solver.transition(action).after
-        native = holds_natively(prop, *map(self.model.at, (old, new) if is_step else (new,)))
+        native = holds_natively(prop, *map(self.model._interpreter.at, (old, new) if is_step else (new,)))
 
         def encode() -> TermNode:
             holds = (
