@@ -1,0 +1,196 @@
+"""`quorate test` tells harmful edits of a copied protocol from harmless ones.
+
+Each unsafe edit breaks a rule that the protocol's paper shows to be necessary, and each harmless one is an equivalent
+spelling or a stricter rule. The labels are model-labelled.
+"""
+
+import contextlib
+import json
+import shutil
+from dataclasses import dataclass
+
+import pytest
+
+from quorate.data.errors import Exit
+
+
+@dataclass(frozen=True)
+class Edit:
+    name: str
+    protocol: str
+    file: str
+    replacements: dict[str, str]
+    answers: tuple[str, ...]
+    exit_code: int | None = None
+
+
+def unsafe(name, protocol, file, replacements, answers=("broken",)):
+    return Edit(name, protocol, file, replacements, answers)
+
+
+def harmless(name, protocol, file, replacements, *, same_behavior):
+    return Edit(name, protocol, file, replacements, ("verified",), Exit.HOLDS if same_behavior else Exit.VACUOUS)
+
+
+ELECTIONS = "raft/elections.py"
+REPLICATION = "raft/replication.py"
+KEEP_MATCH_INDEX = {"            self.match_index[i][j] = 0\n": ""}
+AFTER_SUCCESS = "                self.next_index[i][j] = self.match_index[i][j] + 1\n"
+MERGE = "self.known[i][k] = max(self.known[i][k], offered[k])"
+
+EDITS = [
+    unsafe("a vote is cast twice", "raft", ELECTIONS, {" and self.voted_for[j] in (None, i)": ""}),
+    unsafe(
+        "matchIndex survives a term",
+        "raft",
+        REPLICATION,
+        KEEP_MATCH_INDEX
+        | {
+            "        self.commit_index[i] = 0\n": "        self.commit_index[i] = 0\n"
+            "        for j in self.Server:\n            self.match_index[i][j] = 0\n"
+        },
+    ),
+    unsafe(
+        "only the first entry of a batch is compared",
+        "raft",
+        REPLICATION,
+        {"for k in range(len(m.entries))\n": "for k in range(min(1, len(m.entries)))\n"},
+        answers=("broken", "undecided"),
+    ),
+    unsafe("a vote ignores promises", "paxos", "paxos.py", {"        require(m.bal >= self.promised[a])\n": ""}),
+    unsafe("the oldest vote wins", "paxos", "paxos.py", {"p.vote.bal <= m.vote.bal": "p.vote.bal >= m.vote.bal"}),
+    unsafe("a promise hides the vote", "paxos", "paxos.py", {"vote=self.voted[a]": "vote=None"}),
+    unsafe(
+        "two promises are always enough",
+        "paxos",
+        "paxos.py",
+        {"require(len(quorum) == self.q1)": "require(len(quorum) == min(self.q1, 2))"},
+    ),
+    unsafe(
+        "three promises are always enough",
+        "paxos",
+        "paxos.py",
+        {"require(len(quorum) == self.q1)": "require(len(quorum) == min(self.q1, 3))"},
+        answers=("broken", "undecided"),
+    ),
+    unsafe("older versions overwrite", "gossip", "gossip.py", {MERGE: "self.known[i][k] = offered[k]"}),
+    unsafe("a copy runs ahead", "gossip", "gossip.py", {MERGE: MERGE.replace("offered[k]", "offered[i]")}),
+    unsafe(
+        "distant versions are ignored",
+        "gossip",
+        "gossip.py",
+        {MERGE: f"if offered[k] <= self.known[i][k] + 2:\n                {MERGE}"},
+    ),
+    harmless(
+        "a majority is respelled",
+        "raft",
+        ELECTIONS,
+        {"return len(group) >= self.majority": "return 2 * len(group) > self.servers"},
+        same_behavior=True,
+    ),
+    harmless(
+        "the reply handler commits",
+        "raft",
+        REPLICATION,
+        {
+            AFTER_SUCCESS: AFTER_SUCCESS + "                n = self.match_index[i][j]\n"
+            "                if n > self.commit_index[i] and self.replicated(i, n) and self.may_commit(i, n):\n"
+            "                    self.commit_up_to(i, n)\n"
+        },
+        same_behavior=False,
+    ),
+    harmless(
+        "a new leader resets matchIndex",
+        "raft",
+        REPLICATION,
+        KEEP_MATCH_INDEX | {" if j != i else 1\n": " if j != i else 1\n            self.match_index[i][j] = 0\n"},
+        same_behavior=False,
+    ),
+    harmless(
+        "a comparison is reversed",
+        "paxos",
+        "paxos.py",
+        {"require(m.bal > self.promised[a])": "require(not self.promised[a] >= m.bal)"},
+        same_behavior=True,
+    ),
+    harmless(
+        "a larger quorum may promise",
+        "paxos",
+        "paxos.py",
+        {"require(len(quorum) == self.q1)": "require(len(quorum) >= self.q1)"},
+        same_behavior=False,
+    ),
+    harmless(
+        "a promise is raised by max",
+        "paxos",
+        "paxos.py",
+        {
+            "self.promised[a] = m.bal\n        self.vote": "self.promised[a] = max(self.promised[a], m.bal)\n        self.vote"
+        },
+        same_behavior=True,
+    ),
+    harmless(
+        "a vote needs its promise",
+        "paxos",
+        "paxos.py",
+        {"require(m.bal >= self.promised[a])": "require(m.bal == self.promised[a])"},
+        same_behavior=False,
+    ),
+    harmless(
+        "a merge is conditional",
+        "gossip",
+        "gossip.py",
+        {MERGE: "if offered[k] > self.known[i][k]:\n                self.known[i][k] = offered[k]"},
+        same_behavior=True,
+    ),
+    harmless(
+        "a node skips its own entry",
+        "gossip",
+        "gossip.py",
+        {MERGE: f"if k != i:\n                {MERGE}"},
+        same_behavior=True,
+    ),
+    harmless(
+        "an update is spelled out",
+        "gossip",
+        "gossip.py",
+        {"self.known[i][i] += 1": "self.known[i][i] = 1 + self.known[i][i]"},
+        same_behavior=True,
+    ),
+]
+IN_CI = ("distant versions are ignored", "a merge is conditional")
+
+
+@pytest.fixture(scope="module")
+def copy_of(quorate, tmp_path_factory):
+    """A function that returns the folder of an unedited copy of a protocol, with its baseline."""
+    root = tmp_path_factory.mktemp("copies")
+
+    def create(protocol):
+        folder = root / f"my_{protocol}"
+        if not folder.exists():
+            with contextlib.chdir(root):
+                assert quorate("new", folder.name, "--like", protocol).code == Exit.HOLDS
+        return folder
+
+    return create
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        pytest.param(edit, id=edit.name, marks=pytest.mark.slow if edit.name in IN_CI else pytest.mark.full)
+        for edit in EDITS
+    ],
+)
+def test_edit_gets_the_right_answer(edit, copy_of, quorate, tmp_path, monkeypatch):
+    folder = shutil.copytree(copy_of(edit.protocol), tmp_path / "edited", ignore=shutil.ignore_patterns("__pycache__"))
+    text = (folder / edit.file).read_text()
+    for old, new in edit.replacements.items():
+        assert old in text
+        text = text.replace(old, new, 1)
+    (folder / edit.file).write_text(text)
+    monkeypatch.chdir(folder)
+    outcome = quorate("test", "--format", "json", "-q", "--workers", "1")
+    assert json.loads(outcome.out)["answer"] in edit.answers, outcome.out
+    assert edit.exit_code in (None, outcome.code)
