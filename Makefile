@@ -73,13 +73,13 @@ test-browser: $(DEV) playground
 		$(FOR_IT):$$($(BIN)/python -c 'import sysconfig; print(sysconfig.get_path("purelib"))') --quiet \
 		$(addprefix tests/conformance/test_,operators.py orbits.py programs.py wide_elements.py) \
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
-	@$(PYTEST) -m full tests/reports/test_playground.py
+	@$(PYTEST) -m full tests/reports/extensions/playground/test_playground.py
 
 # Verify the lower bounds in pyproject.toml. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:
 	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
 		TESTS="$(addprefix tests/checker/,smt codegen search $(addprefix analyses/,probabilistic prove disk_search)) \
-			tests/reports/commands/probabilistic tests/checker/analyses/conformance/test_validation_and_stateful.py"
+			tests/reports/extensions/probabilistic tests/checker/extensions/conformance/test_validation_and_stateful.py"
 
 test-newest:
 	@rm -rf .venv-newest

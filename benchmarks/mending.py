@@ -28,13 +28,13 @@ from typing import Any
 import quorate
 import quorate_models
 from quorate import check, compare
-from quorate.analyses.repair.edits import STANDALONE_KINDS, Edit, find_accesses
-from quorate.analyses.repair.patched_model import load_patched
-from quorate.analyses.repair.ranking import ENVIRONMENT_ACTION
-from quorate.analyses.repair.repair import DEFAULT_REPAIR_SECONDS, mend
-from quorate.analyses.repair.repair_target import RepairTarget
-from quorate.analyses.repair.results import Mend
 from quorate.data.errors import Exit, QuorateError
+from quorate.extensions.repair.edits import STANDALONE_KINDS, Edit, find_accesses
+from quorate.extensions.repair.patched_model import load_patched
+from quorate.extensions.repair.ranking import ENVIRONMENT_ACTION
+from quorate.extensions.repair.repair import DEFAULT_REPAIR_SECONDS, mend
+from quorate.extensions.repair.repair_target import RepairTarget
+from quorate.extensions.repair.results import Mend
 from quorate.language.actions import ActionDeclaration
 from quorate.language.loading.finder import _base_model, find_model, find_models, installed_model_names
 from quorate.language.model import Model, derive_model, user_classes

@@ -14,9 +14,9 @@ from typing import Any, TypeAlias
 from rich.console import Console
 from rich.table import Table
 
-from quorate.analyses.conformance.automaton import MonitorAutomaton
-from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.extensions.conformance.automaton import MonitorAutomaton
+from quorate.extensions.conformance.event import Event
+from quorate.extensions.conformance.monitor import RuntimeMonitor
 from quorate.language.model import Model
 from quorate.language.state import value_to_data
 from quorate_models.lock_server import LockServer

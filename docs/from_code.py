@@ -13,16 +13,16 @@ from typing import TYPE_CHECKING, Any
 import in_browser
 
 import quorate
-from quorate.analyses.conformance.logs.log_check import LogResult
 from quorate.analyses.diff.results import Difference
-from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
-from quorate.analyses.repair.results import MendResult
 from quorate.analyses.show.results import StateGraph
 from quorate.codegen.packing.layout import LayoutReport
 from quorate.data import results, trace, verdict
 from quorate.execution.explain_step import Attempt
 from quorate.execution.reason import Reason
 from quorate.execution.rerun_outcome import Rerun
+from quorate.extensions.logs.log_check import LogResult
+from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate
+from quorate.extensions.repair.results import MendResult
 from quorate_reports.cli.command_table import COMMAND_GROUPS, COMMANDS
 from quorate_reports.cli.help import write_command_help
 from quorate_reports.text.console import TextPage

@@ -137,4 +137,4 @@ def pytest_collection_modifyitems(items):
             if function in seen:
                 item.add_marker("slow")
             seen.add(function)
-    items.sort(key=lambda item: "checker/analyses/conformance" not in item.path.as_posix())
+    items.sort(key=lambda item: "checker/extensions/conformance" not in item.path.as_posix())

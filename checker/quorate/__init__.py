@@ -90,26 +90,12 @@ if TYPE_CHECKING:
     # These are imported on first use: `_lazy_exports` reads this block.
     from quorate.analyses.check.check import check as check
     from quorate.analyses.check.check import layout_report as layout_report
-    from quorate.analyses.conformance.adapter import Adapter as Adapter
-    from quorate.analyses.conformance.adapter import NotAsTheModel as NotAsTheModel
-    from quorate.analyses.conformance.generated_tests import covers as covers
-    from quorate.analyses.conformance.logs.log_check import check_log as check_log
-    from quorate.analyses.conformance.monitored_run import judged as judged
-    from quorate.analyses.conformance.reported_steps import during as during
-    from quorate.analyses.conformance.reported_steps import step as step
-    from quorate.analyses.conformance.simulation.pause import pause as pause
-    from quorate.analyses.conformance.simulation.schedules import schedules as schedules
-    from quorate.analyses.conformance.simulation.simulated_host import Machine as Machine
-    from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds as NeverEnds
-    from quorate.analyses.conformance.stateful import stateful as stateful
     from quorate.analyses.diff.diff import compare as compare
-    from quorate.analyses.probabilistic.analysis import how_likely as how_likely
     from quorate.analyses.prove.bmc import bounded_check as bounded_check
     from quorate.analyses.prove.find_lemmas import LemmaSearch as LemmaSearch
     from quorate.analyses.prove.find_lemmas import find_lemmas as find_lemmas
     from quorate.analyses.prove.prove import prove as prove
     from quorate.analyses.prove.prove import prove as prove_invariants  # noqa: F401 - legacy name
-    from quorate.analyses.repair.repair import mend as mend
     from quorate.analyses.show.state_graph import state_graph as state_graph
     from quorate.analyses.simulate.simulate import simulate as simulate
     from quorate.data.errors import InternalError as InternalError
@@ -122,19 +108,33 @@ if TYPE_CHECKING:
     from quorate.execution.explain_property import explain_property as explain_property
     from quorate.execution.explain_step import why as why
     from quorate.execution.rerun import rerun as rerun
-    from quorate.language.database.declarations import DatabaseError as DatabaseError
-    from quorate.language.database.declarations import DoesNotExist as DoesNotExist
-    from quorate.language.database.declarations import F as F
-    from quorate.language.database.declarations import IntegrityError as IntegrityError
-    from quorate.language.database.declarations import MariaDB as MariaDB
-    from quorate.language.database.declarations import MultipleObjectsReturned as MultipleObjectsReturned
-    from quorate.language.database.declarations import MySQL as MySQL
-    from quorate.language.database.declarations import OperationalError as OperationalError
-    from quorate.language.database.declarations import Postgres as Postgres
-    from quorate.language.database.declarations import SQLite as SQLite
-    from quorate.language.database.declarations import autocommit as autocommit
-    from quorate.language.database.declarations import table as table
-    from quorate.language.database.declarations import transaction as transaction
+    from quorate.extensions.conformance.adapter import Adapter as Adapter
+    from quorate.extensions.conformance.adapter import NotAsTheModel as NotAsTheModel
+    from quorate.extensions.conformance.generated_tests import covers as covers
+    from quorate.extensions.conformance.monitored_run import judged as judged
+    from quorate.extensions.conformance.reported_steps import during as during
+    from quorate.extensions.conformance.reported_steps import step as step
+    from quorate.extensions.conformance.simulation.pause import pause as pause
+    from quorate.extensions.conformance.simulation.schedules import schedules as schedules
+    from quorate.extensions.conformance.simulation.simulated_host import Machine as Machine
+    from quorate.extensions.conformance.simulation.threads.scheduler import NeverEnds as NeverEnds
+    from quorate.extensions.conformance.stateful import stateful as stateful
+    from quorate.extensions.database.declarations import DatabaseError as DatabaseError
+    from quorate.extensions.database.declarations import DoesNotExist as DoesNotExist
+    from quorate.extensions.database.declarations import F as F
+    from quorate.extensions.database.declarations import IntegrityError as IntegrityError
+    from quorate.extensions.database.declarations import MariaDB as MariaDB
+    from quorate.extensions.database.declarations import MultipleObjectsReturned as MultipleObjectsReturned
+    from quorate.extensions.database.declarations import MySQL as MySQL
+    from quorate.extensions.database.declarations import OperationalError as OperationalError
+    from quorate.extensions.database.declarations import Postgres as Postgres
+    from quorate.extensions.database.declarations import SQLite as SQLite
+    from quorate.extensions.database.declarations import autocommit as autocommit
+    from quorate.extensions.database.declarations import table as table
+    from quorate.extensions.database.declarations import transaction as transaction
+    from quorate.extensions.logs.log_check import check_log as check_log
+    from quorate.extensions.probabilistic.analysis import how_likely as how_likely
+    from quorate.extensions.repair.repair import mend as mend
     from quorate.language.display_hints import title as title
     from quorate.language.faults.injection import with_faults as with_faults
     from quorate.language.linearizability import linearizable as linearizable

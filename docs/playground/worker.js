@@ -8,7 +8,7 @@ export async function begin() {
   const unpack = (zip) => python.unpackArchive(zip, "zip", { extractDir: "/lib/quorate" });
   unpack(await archive);
   python.runPython("import sys; sys.path.insert(0, '/lib/quorate')");
-  const playground = python.pyimport("quorate_reports.playground").Playground();
+  const playground = python.pyimport("quorate_reports.extensions.playground.playground").Playground();
   // Warm up while the user reads the page: the first check imports most of the engine.
   const example = new TextDecoder().decode(await download("models/queue.py"));
   playground.check(example, 80, () => {}).destroy();

@@ -12,20 +12,20 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.probabilistic.results import ChanceResult
-from quorate.analyses.repair.results import MendResult
 from quorate.analyses.show.results import StateGraph
 from quorate.data.errors import UsageError
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
+from quorate.extensions.probabilistic.results import ChanceResult
+from quorate.extensions.repair.results import MendResult
 from quorate.host.user_files import write_user_file
-from quorate_reports.commands.probabilistic.text import format_answer, write_chance_report
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
-from quorate_reports.commands.repair.text import repair_headline, write_repairs
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
+from quorate_reports.extensions.probabilistic.text import format_answer, write_chance_report
+from quorate_reports.extensions.repair.text import repair_headline, write_repairs
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.result import check_to_text, format_headline
 from quorate_reports.text.steps import step_to_text
@@ -116,7 +116,7 @@ def html(result: CheckResult | ProofResult | Trace | StateGraph | ChanceResult |
     """Return HTML for a notebook: a counterexample's sequence diagram, a small state graph, or the text report."""
     match result:
         case MendResult():
-            from quorate_reports.commands.repair.html import render_repair_cell
+            from quorate_reports.extensions.repair.html import render_repair_cell
 
             return render_repair_cell(result)
         case Trace() as trace:

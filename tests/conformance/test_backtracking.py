@@ -7,15 +7,15 @@ from dataclasses import dataclass
 import pytest
 
 from quorate import Int, Model, Set, Var, action, elements, require
-from quorate.analyses.conformance import backtracking, configurations, monitor
-from quorate.analyses.conformance.automaton import MonitorAutomaton
-from quorate.analyses.conformance.backtracking import Linearization
-from quorate.analyses.conformance.event import ConformanceFailure, Event
-from quorate.analyses.conformance.limits import MonitorLimitError
-from quorate.analyses.conformance.logs.line import LogEvent
-from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
-from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.errors import Exit
+from quorate.extensions.conformance import backtracking, configurations, monitor
+from quorate.extensions.conformance.automaton import MonitorAutomaton
+from quorate.extensions.conformance.backtracking import Linearization
+from quorate.extensions.conformance.event import ConformanceFailure, Event
+from quorate.extensions.conformance.limits import MonitorLimitError
+from quorate.extensions.conformance.log_line import LogEvent
+from quorate.extensions.conformance.monitor import RuntimeMonitor
+from quorate.extensions.logs.trace_validation import ConformingLog, validate_log
 
 SIZE = 3
 Value = Int(0, SIZE - 1)

@@ -5,13 +5,13 @@ import random
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, action, receive
-from quorate.analyses.conformance import automaton
-from quorate.analyses.conformance import monitor as judges
-from quorate.analyses.conformance.automaton import MonitorAutomaton
-from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.matching_steps import CompiledEngine, PythonEngine
-from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.data.trace_values import to_python
+from quorate.extensions.conformance import automaton
+from quorate.extensions.conformance import monitor as judges
+from quorate.extensions.conformance.automaton import MonitorAutomaton
+from quorate.extensions.conformance.event import Event
+from quorate.extensions.conformance.matching_steps import CompiledEngine, PythonEngine
+from quorate.extensions.conformance.monitor import RuntimeMonitor
 from quorate.language.state import value_to_data
 from quorate_models.lock_server import LockServer
 from quorate_models.raft import Raft

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 import pytest
 
 from quorate import Int, Model, Var, action, require
-from quorate.analyses.conformance.automaton import MonitorAutomaton
-from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.extensions.conformance.automaton import MonitorAutomaton
+from quorate.extensions.conformance.event import Event
+from quorate.extensions.conformance.monitor import RuntimeMonitor
 
 MOST = 4
 

@@ -11,9 +11,9 @@ from itertools import product
 import pytest
 
 from quorate import Adapter, Int, Model, NotAsTheModel, NothingCheckedError, Var, action, check_log, judged, require
-from quorate.analyses.conformance import automaton, backtracking, configurations, limits, monitor
-from quorate.analyses.conformance.logs import trace_validation
 from quorate.data.errors import Exit, LoadError
+from quorate.extensions.conformance import automaton, backtracking, configurations, limits, monitor
+from quorate.extensions.logs import trace_validation
 
 SIZE = 3
 Value = Int(0, SIZE - 1)

@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate.analyses.probabilistic.end_components import collapse_unfair_end_components
-from quorate.analyses.probabilistic.mdp import MdpScheduler, SparseMdp
-from quorate.analyses.probabilistic.reachability_and_rewards import bounded_reach, expected_reward, reach_probability
+from quorate.extensions.probabilistic.end_components import collapse_unfair_end_components
+from quorate.extensions.probabilistic.mdp import MdpScheduler, SparseMdp
+from quorate.extensions.probabilistic.reachability_and_rewards import bounded_reach, expected_reward, reach_probability
 
 STATES = 4
 ROWS = st.dictionaries(st.integers(0, STATES - 1), st.integers(1, 3), min_size=1, max_size=3)

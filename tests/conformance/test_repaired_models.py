@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from quorate.analyses.repair.repair import mend
+from quorate.extensions.repair.repair import mend
 from quorate.language.loading.finder import find_model
 
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from quorate import schedules
-from quorate.analyses.conformance.simulation.event_loop import NeverEnds
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR
 from quorate.data.errors import Exit
+from quorate.extensions.conformance.simulation.event_loop import NeverEnds
+from quorate.extensions.conformance.simulation.pytest_context import REPLAY_VAR
 
 HERE = Path(__file__).parent
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from quorate import check
-from quorate.analyses.conformance.event import ConformanceFailure
-from quorate.analyses.conformance.logs.reader import LogReader
-from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
+from quorate.extensions.conformance.event import ConformanceFailure
+from quorate.extensions.logs.reader import LogReader
+from quorate.extensions.logs.trace_validation import ConformingLog, validate_log
 from quorate.language.loading.finder import find_model
 from quorate_models.etcd_log import EtcdLog
 

@@ -6,8 +6,8 @@ import pytest
 
 from quorate import check
 from quorate.analyses.mutation.mutation_testing import CheckSetup
-from quorate.analyses.receipt.receipt import build_receipt
-from quorate.data.reasons.receipt_findings import STORED_KINDS
+from quorate.extensions.receipt.receipt import build_receipt
+from quorate.extensions.receipt.receipt_findings import STORED_KINDS
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate.language.properties.base import ExpectedViolation
 

@@ -44,8 +44,8 @@ CONFINED = {
     "z3": ("quorate.smt", "quorate.analyses", "quorate.search.symmetry"),
     "llvmlite": ("quorate.codegen",),
     "numba": ("quorate.codegen", "quorate.search"),
-    "scipy": ("quorate.analyses.probabilistic",),
-    "mcp": ("quorate_reports.agents",),
+    "scipy": ("quorate.extensions.probabilistic",),
+    "mcp": ("quorate_reports.extensions.agents",),
 }
 
 

@@ -16,7 +16,7 @@ import pytest
 import quorate
 import quorate_invariants
 import quorate_models
-from quorate.data.reasons import receipt_findings
+from quorate.extensions.receipt import receipt_findings
 from quorate_reports.cli.command_table import COMMANDS
 
 # Callers receive instances of these modules' classes without importing them, so their paths are not public.
@@ -25,9 +25,9 @@ RESULT_MODULES = (
     "quorate.data.results",
     "quorate.data.trace",
     "quorate.data.verdict",
-    "quorate.analyses.probabilistic.results",
+    "quorate.extensions.probabilistic.results",
     "quorate.analyses.diff.results",
-    "quorate.analyses.repair.results",
+    "quorate.extensions.repair.results",
     "quorate.analyses.show.results",
     "quorate.execution.explain_step",
     "quorate.execution.rerun_outcome",

@@ -32,7 +32,7 @@ PAGES = [
     "how-to/prove-invariants.md",
     "how-to/bounded-model-checking.md",
     "how-to/mutation-testing.md",
-    # tests/checker/language/database/ covers the same anomaly at every isolation level.
+    # tests/checker/extensions/database/ covers the same anomaly at every isolation level.
     pytest.param("how-to/model-transactions.md", marks=pytest.mark.full),
 ]
 PICTURES = {"how-to/model-processes.md": "process.svg", "how-to/model-transactions.md": "lost-update.svg"}

@@ -9,13 +9,11 @@ from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.reasons import rerun as reasons
-from quorate.data.reasons.conformance import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.explain_property import explain_property
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
-from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason, with_explanation
@@ -31,6 +29,8 @@ from quorate.execution.replay_recorded import (
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.execution.state_estimation import StepPattern
+from quorate.extensions.conformance.reasons import ArgumentsUnavailable, NoSuchMessage, StepBlocked
+from quorate.extensions.database.lock_cycle import with_lock_cycle
 from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.loading.property_selection import usable_lemmas

@@ -117,7 +117,7 @@ class Model:
             prop._extend_model(cls, properties)
         if cls._has_database:
             # Imported lazily because most models have no database.
-            from quorate.language.database.build import build_database
+            from quorate.extensions.database.build import build_database
 
             build_database(cls)
         if cls._has_processes:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from types import FunctionType
 
+from quorate.extensions.database.declarations import Transaction
 from quorate.language.actions import ActionDeclaration
-from quorate.language.database.declarations import Transaction
 from quorate.language.model import Model
 from quorate.language.source.parse_cache import referenced_names
 

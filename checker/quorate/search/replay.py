@@ -16,11 +16,11 @@ from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
 from quorate.execution.explain_property import explain_property
 from quorate.execution.explain_step import attempt_step
-from quorate.execution.lock_cycle import with_lock_cycle
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import find_step_between
+from quorate.extensions.database.lock_cycle import with_lock_cycle
 from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property

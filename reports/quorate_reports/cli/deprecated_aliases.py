@@ -29,7 +29,7 @@ SCHEMA_ALIASES = {"trace": "show", "replay": "show", "trace-check": "check-log"}
 LEGACY_COMMANDS = {
     "replay": Subcommand("quorate show TRACE --model MODEL", "commands.show.legacy_replay", "ReplayOptions"),
     "trace-check": Subcommand(
-        "quorate check-log ADAPTER LOG", "commands.conformance.legacy_trace_check", "TraceCheckOptions"
+        "quorate check-log ADAPTER LOG", "extensions.logs.legacy_trace_check", "TraceCheckOptions"
     ),
 }
 """Deprecated commands with no exact equivalent. Each keeps its implementation; its summary is the replacement."""

@@ -7,11 +7,11 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 import quorate as declare
-from quorate.analyses.conformance.observation_masks import NoMatchingValue, known_bits
 from quorate.codegen.packing.codec import StateCodec, decode, encode
 from quorate.codegen.packing.layout import is_narrow, state_layout, width, word_count
 from quorate.data.errors import LoadError, ParameterError
 from quorate.execution.partial_state_match import partially_matches
+from quorate.extensions.conformance.observation_masks import NoMatchingValue, known_bits
 from quorate.language.collections import require_ordered
 from quorate.language.declarations import Resolver
 from quorate.language.state import State

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 import quorate
-from quorate.language.database import queries
+from quorate.extensions.database import queries
 from quorate.language.declarations import Declaration
 from quorate.language.params import Param
 from quorate.language.types import bags, base, maps, networks, scalars, sequences, sets

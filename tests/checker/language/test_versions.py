@@ -25,12 +25,12 @@ from quorate import (
     rerun,
     step_invariant,
 )
-from quorate.analyses.conformance.automaton import MonitorAutomaton
-from quorate.analyses.conformance.event import Event
 from quorate.compiler.lint import lint
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
 from quorate.execution.rerun_outcome import Still
+from quorate.extensions.conformance.automaton import MonitorAutomaton
+from quorate.extensions.conformance.event import Event
 
 
 class Register(Model):

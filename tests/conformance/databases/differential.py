@@ -17,7 +17,7 @@ from random_transactions import COLUMNS, NO_ROW, Program, Row, Statement, encode
 from server_drivers import OBSERVER, Driver, Response
 
 from quorate.data.errors import QuorateError
-from quorate.language.database.frontend.split_transaction import FAILURES
+from quorate.extensions.database.frontend.split_transaction import FAILURES
 
 ERRORS = ("unique", "foreign", "busy", "locked", "deadlock", "serialize", "unsaved")
 UNOBSERVABLE = ("BEGIN", "SAVEPOINT", "RELEASE")

@@ -11,7 +11,7 @@ from differential import compare
 from random_transactions import LEVELS, features_of, generate
 from server_drivers import DRIVERS
 
-from quorate.language.database import queries
+from quorate.extensions.database import queries
 
 CASES = [(database, level) for database in ("sqlite", "postgres", "mariadb") for level in LEVELS[database]]
 MAX_LOOSE_SHARE = 0.05

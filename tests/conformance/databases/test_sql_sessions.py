@@ -25,8 +25,8 @@ from quorate import (
     table,
     transaction,
 )
-from quorate.execution.sql_sessions import build_sessions
-from quorate.language.database.sql import sql_literal
+from quorate.extensions.database.sql import sql_literal
+from quorate.extensions.database.sql_sessions import build_sessions
 
 psycopg = pytest.importorskip("psycopg")
 pymysql = pytest.importorskip("pymysql")

@@ -20,7 +20,7 @@ def test_the_install_command_is_printed_on_one_line(quorate, monkeypatch, tmp_pa
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COLUMNS", "40")
     monkeypatch.setitem(sys.modules, module, None)
-    monkeypatch.delitem(sys.modules, "quorate_reports.agents.server", raising=False)
+    monkeypatch.delitem(sys.modules, "quorate_reports.extensions.agents.server", raising=False)
     done = quorate(*command.split())
     assert done.code == 2
     assert install_command(EXTRAS[extra]) in done.err

@@ -172,7 +172,7 @@ def test_cached_check_does_not_load_heavy_modules(models, tmp_path, options):
         "rich.console",
         "html",
         "quorate.compiler.diagnostics",
-        "quorate.language.database",
+        "quorate.extensions.database",
         "quorate.codegen.entry_points",
     ]
     code = f"""

@@ -13,19 +13,19 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import FunctionType
 
-from quorate.analyses.repair.edits import find_methods, mentions_name
-from quorate.analyses.repair.operators import (
+from quorate.analyses.mutation.operators import (
     COMPARISONS,
     adjacent_literals,
     drop_each_operand,
     format_operand,
     swap_operator,
 )
-from quorate.analyses.repair.results import FileChange
 from quorate.compiler.source import SourceCache
+from quorate.extensions.database.build import DeclaredDatabase
+from quorate.extensions.database.declarations import Transaction
+from quorate.extensions.repair.edits import find_methods, mentions_name
+from quorate.extensions.repair.results import FileChange
 from quorate.language.actions import ActionDeclaration
-from quorate.language.database.build import DeclaredDatabase
-from quorate.language.database.declarations import Transaction
 from quorate.language.history.erasure import history_lines
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property

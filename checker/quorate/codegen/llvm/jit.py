@@ -32,7 +32,7 @@ def backend() -> ModuleType:
     """Return the back end module that compiles and loads code. Raise UsageError on an unsupported platform."""
     if sys.platform == "emscripten":
         # Under Pyodide there is no LLVM, and Python itself runs as WebAssembly.
-        from quorate.codegen.llvm.wasm import shared_library
+        from quorate.extensions.playground.wasm import shared_library
 
         return shared_library
     from quorate.codegen.llvm import backend as llvm

@@ -5,7 +5,6 @@ Read `entry` first: it defines the format of the entries, which the other module
 
 from __future__ import annotations
 
-from quorate.compiler.diagnostics.database import DATABASE_ERRORS
 from quorate.compiler.diagnostics.declarations import DECLARATION_ERRORS
 from quorate.compiler.diagnostics.entry import Entry
 from quorate.compiler.diagnostics.history import HISTORY_ERRORS
@@ -15,6 +14,7 @@ from quorate.compiler.diagnostics.processes import PROCESS_ERRORS
 from quorate.compiler.diagnostics.proofs import PROOF_ERRORS
 from quorate.compiler.diagnostics.values import LOOP_ERRORS, TYPE_ERRORS, WRITE_ERRORS
 from quorate.compiler.diagnostics.warnings import WARNINGS
+from quorate.extensions.database.diagnostics import DATABASE_ERRORS
 
 _UNSORTED = (
     *DECLARATION_ERRORS,

@@ -6,10 +6,10 @@ import sys
 
 from quorate.compiler.builtin_hints import FUNCTION_HINTS, MODULE_HINTS
 from quorate.compiler.diagnostics import ENTRIES, Entry
-from quorate.compiler.diagnostics.database import SHOP_MODEL
 from quorate.compiler.diagnostics.entry import EXAMPLE_MODEL
 from quorate.compiler.diagnostics.processes import QUEUE_MODEL
 from quorate.compiler.diagnostics.warnings import COUNTER_MODEL
+from quorate.extensions.database.diagnostics import SHOP_MODEL
 
 INTRODUCTION = """\
 # Compile errors and warnings

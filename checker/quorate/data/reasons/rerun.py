@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
-from quorate.data.reasons import conformance
+from quorate.extensions.conformance import reasons as conformance
 
 # -- a step is blocked
 

@@ -157,8 +157,8 @@ def _export_state_graph(trace: Trace, spec: str | None, faults: FaultBudgets | N
 
 def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | None) -> bytes:
     """Return SQL that reproduces the trace in a real database. Raises UsageError if the model has no database."""
-    from quorate.execution.sql_sessions import build_sessions
-    from quorate_reports.formats.sql_script import sessions_to_sql
+    from quorate.extensions.database.sql_sessions import build_sessions
+    from quorate_reports.extensions.database.sql_script import sessions_to_sql
 
     with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model_class:
         model = model_class(**dict(trace.parameters))

@@ -55,7 +55,7 @@ def pytest_fixture_setup(fixturedef: Any, request: Any) -> Iterator[None]:
     if fixturedef.scope != "function" or not hasattr(getattr(request, "function", None), "quorate_in_schedules"):
         yield
         return
-    from quorate.analyses.conformance.simulation.fixtures import DEFERRED_FIXTURES_ATTR, DeferredFixture
+    from quorate.extensions.conformance.simulation.fixtures import DEFERRED_FIXTURES_ATTR, DeferredFixture
 
     original = fixturedef.func
     dependencies = [request.getfixturevalue(name) for name in fixturedef.argnames]

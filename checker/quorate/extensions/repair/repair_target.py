@@ -1,0 +1,134 @@
+"""The model under repair: its editable methods and declarations, and the construction of edited variants."""
+
+from __future__ import annotations
+
+import ast
+import functools
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from types import FunctionType
+from typing import Any
+
+from quorate.compiler.source import SourceCache
+from quorate.data.errors import LoadError
+from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES, apply_keywords
+from quorate.extensions.repair.edits import (
+    Edit,
+    EditableMethod,
+    SwitchedEdits,
+    VariableSource,
+    build_edited_function,
+    find_methods,
+)
+from quorate.extensions.repair.process_steps import editable_steps
+from quorate.language.actions import ActionDeclaration
+from quorate.language.declarations import Declaration
+from quorate.language.faults.injection import with_faults
+from quorate.language.model import Model, derive_model
+from quorate.language.processes.declarations import Process
+from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.source.locations import find_declaration
+from quorate.language.source.parse_cache import referenced_names
+
+
+class RepairTarget:
+    """A model class under repair, with the parameters and injected faults at which it is checked."""
+
+    def __init__(self, model: type[Model], parameters: Mapping[str, Any], faults: Mapping[str, Any]) -> None:
+        self.cls, self.parameters, self.faults = model, dict(parameters), dict(faults)
+
+    def with_edits(
+        self, always: Sequence[Edit], switched: Sequence[Sequence[Edit]] = (), extra: Mapping[str, Any] | None = None
+    ) -> Model:
+        """Instantiate an edited model. The edits in `always` are unconditional, the `switched` candidates are
+        selectable by number (from 1), and `extra` adds class attributes. Raise LoadError if the result is invalid."""
+        edits: dict[str, list[tuple[int | None, Edit]]] = {}
+        for number, group in enumerate((always, *switched)):
+            for edit in group:
+                edits.setdefault(edit.method, []).append((number or None, edit))
+        body: dict[str, Any] = {name: self.edit_member(name, entries) for name, entries in edits.items()}
+        faults = self.faults_after([edit for entries in edits.values() for _, edit in entries])
+        return with_faults(derive_model(self.cls, {**body, **(extra or {})}), **faults)(**self.parameters)
+
+    def faults_after(self, edits: Sequence[Edit]) -> dict[str, Any]:
+        """Return the faults that still apply. A network that keeps every message models loss and duplication."""
+        retains = any(edit.code == KEEP_MESSAGES for edit in edits)
+        return {name: n for name, n in self.faults.items() if not (retains and name in ("loss", "duplication"))}
+
+    def edit_member(self, name: str, edits: SwitchedEdits) -> Any:
+        """Return the edited version of a variable, helper, action or process, including any change of fairness."""
+        declared = self.cls.lookup(name)
+        if isinstance(declared, Declaration) and name not in self.processes:
+            return apply_keywords(declared, edits[0][1].code)
+        function = build_edited_function(self.source_methods[name], edits)
+        fair = [edit.code for _, edit in edits if edit.kind == "fair"]
+        if isinstance(declared, Process):
+            return declared.overridden_by(function, **(eval(f"dict({fair[0]})") if fair else {}))
+        return replace(declared, body=function, **eval(f"dict({fair[0]})")) if fair else function
+
+    @functools.cached_property
+    def names_used_by_properties(self) -> frozenset[str]:
+        """The model attributes that the properties use, directly or through helper methods."""
+        names = set[str]()
+        todo = [name for prop in self.cls.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)]
+        while todo:
+            name = todo.pop()
+            if name not in names:
+                names.add(name)
+                helper = self.cls.lookup(name)
+                if isinstance(helper, FunctionType):
+                    todo += _attrs_read(helper, 1)
+        return frozenset(names)
+
+    @functools.cached_property
+    def property_helpers(self) -> frozenset[str]:
+        """The helper methods that are called by properties but by no action."""
+        names = self.names_used_by_properties - names_used_by_actions(self.cls)
+        return frozenset(name for name in names if isinstance(self.cls.lookup(name), FunctionType))
+
+    @functools.cached_property
+    def sources(self) -> dict[str, EditableMethod | VariableSource]:
+        """The source of each editable method and variable declaration, by name."""
+        sources: dict[str, EditableMethod | VariableSource] = dict(self.source_methods)
+        for name in self.cls._declarations(Declaration):
+            statement = find_declaration(self.cls, name)
+            if statement is not None and isinstance(statement.value, ast.Call):
+                sources[name] = VariableSource(statement.path, statement.value)
+        return sources
+
+    @functools.cached_property
+    def processes(self) -> dict[str, EditableMethod]:
+        processes, sources = {}, SourceCache()
+        for name, process in self.cls._declarations(Process).items():
+            owner = next(owner for owner in self.cls.__mro__ if name in vars(owner))
+            processes[name] = EditableMethod(owner, sources.function(process.body))
+        return processes
+
+    @functools.cached_property
+    def source_methods(self) -> dict[str, EditableMethod]:
+        """The editable methods as they appear in the source, where a process is a single method."""
+        return {**{name: method for name, method in self.methods.items() if method.parent is method}, **self.processes}
+
+    @functools.cached_property
+    def methods(self) -> dict[str, EditableMethod]:
+        """The actions, helpers and process steps whose source is in a file or notebook. Helpers that properties use are
+        excluded, because editing them would change the specification."""
+        methods = {}
+        definitions = find_methods(self.cls, names_used_by_actions(self.cls) - self.names_used_by_properties)
+        for owner, name, source in sorted(definitions, key=lambda definition: definition[1]):
+            is_overridden = owner is not next(base for base in self.cls.__mro__ if name in vars(base))
+            if not is_overridden and isinstance(vars(owner)[name], ActionDeclaration | FunctionType):
+                methods[name] = EditableMethod(owner, source)
+        for name, process in self.processes.items():
+            methods |= {step.name: step for step in editable_steps(self.cls, self.cls.lookup(name), process)}
+        return methods
+
+
+def _attrs_read(function: Callable[..., Any], model_count: int) -> set[str]:
+    """Return the attributes read from a function's first `model_count` arguments, or all names if it has no source."""
+    try:
+        source = SourceCache().function(function)
+    except LoadError:
+        return referenced_names(function.__code__)
+    reads = (node for node in source.nodes if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name))
+    return {node.attr for node in reads if node.value.id in source.parameters[:model_count]}  # type: ignore[attr-defined]

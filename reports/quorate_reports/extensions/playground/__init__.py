@@ -1,0 +1,1 @@
+"""The Python side of the browser playground in `docs/playground/`. Start with `playground.py`."""
