@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import ast
 import functools
-import importlib
 from typing import TYPE_CHECKING, Any
 
 from quorate.language.actions import action as action
@@ -87,7 +86,8 @@ else:
     from quorate.language.versions import Version as Version
 
 if TYPE_CHECKING:
-    # These are imported on first use: `_lazy_exports` reads this block.
+    # These are imported on first use: `_lazy_exports` reads this block, which is also the table of the extensions'
+    # public names.
     from quorate.analyses.check.check import check as check
     from quorate.analyses.check.check import layout_report as layout_report
     from quorate.analyses.diff.diff import compare as compare
@@ -166,8 +166,11 @@ def _lazy_exports() -> dict[str, tuple[str, str]]:
 def __getattr__(name: str) -> Any:
     if name not in _lazy_exports():
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    # A module-level import would add `load_hook` to the public names.
+    from quorate.extension_table import load_hook
+
     module, attribute = _lazy_exports()[name]
-    return getattr(importlib.import_module(module), attribute)
+    return load_hook(f"{module}:{attribute}")
 
 
 def __dir__() -> list[str]:

@@ -24,13 +24,14 @@ RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
 """Pure-Python dependencies that are bundled in full."""
-UNUSED_TOOLS = ("repair", "mutation", "conformance", "receipt", "suite", "diff", "simulate", "probabilistic")
+UNUSED_TOOLS = ("mutation", "suite", "diff", "simulate")
+UNUSED_EXTENSIONS = ("agents", "conformance", "logs", "probabilistic", "receipt", "repair")
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
+    *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
     "quorate_models/expected.toml",
     "quorate_models/suites",
-    "quorate_reports/agents",
     "quorate_reports/cli/completions",
     "quorate_reports/cli/language.md",
     "quorate_reports/formats/schemas",

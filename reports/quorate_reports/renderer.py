@@ -14,26 +14,23 @@ from typing import Any
 
 from quorate.analyses.show.results import StateGraph
 from quorate.data.errors import UsageError
+from quorate.data.renderer_hook import Renderer
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
-from quorate.extensions.probabilistic.results import ChanceResult
-from quorate.extensions.repair.results import MendResult
+from quorate.extension_table import load_hook
 from quorate.host.user_files import write_user_file
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
-from quorate_reports.extensions.probabilistic.text import format_answer, write_chance_report
-from quorate_reports.extensions.repair.text import repair_headline, write_repairs
-from quorate_reports.text.console import TextPage
+from quorate_reports.extension_table import RENDERERS
+from quorate_reports.text.console import API_WIDTH, TextPage
 from quorate_reports.text.result import check_to_text, format_headline
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import trace_to_text
 from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headline, verdict_style
 
-WIDTH = 80
-"""Line width of text output, in characters."""
 MAX_IMAGE_NODES = 100
 """The largest state graph, in nodes, that a notebook shows as an image."""
 
@@ -41,6 +38,8 @@ MAX_IMAGE_NODES = 100
 @singledispatch
 def line(result: Any) -> str:
     """Return a one-line repr, such as `<JobQueue: ✗ charged_once fails after 5 steps>`."""
+    if extension := _extension_renderer(result):
+        return extension.line(result)
     answer = format_headline(result) if isinstance(result, CheckResult) else proof_headline(result)
     return f"<{result.model}: {VERDICT_MARKS[verdict_style(result.verdict)]} {answer}>"
 
@@ -60,19 +59,11 @@ def _(result: StateGraph) -> str:
     return f"<{result.model}: {pluralize(result.states, 'state')}, {pluralize(result.steps, 'step')}>"
 
 
-@line.register
-def _(result: ChanceResult) -> str:
-    return f"<{result.model}: {'; '.join(f'{answer.name}: {format_answer(answer)}' for answer in result.answers)}>"
-
-
-@line.register
-def _(result: MendResult) -> str:
-    return f"<{result.model}: {repair_headline(result)}>"
-
-
 @singledispatch
 def text(result: Any) -> str:
     """Return the text report of a result, as a terminal shows it."""
+    if extension := _extension_renderer(result):
+        return extension.text(result)
     raise TypeError(f"{type(result).__name__} has no text report")
 
 
@@ -93,32 +84,16 @@ def _(result: Trace) -> str:
 
 @text.register
 def _(result: StateGraph) -> str:
-    page = TextPage.in_memory(WIDTH)
+    page = TextPage.in_memory(API_WIDTH)
     write_graph_summary(page, result)
     return page.text().rstrip("\n")
 
 
-@text.register
-def _(result: ChanceResult) -> str:
-    page = TextPage.in_memory(WIDTH)
-    write_chance_report(page, result)
-    return page.text().rstrip("\n")
-
-
-@text.register
-def _(result: MendResult) -> str:
-    page = TextPage.in_memory(WIDTH)
-    write_repairs(page, result)
-    return page.text().rstrip("\n")
-
-
-def html(result: CheckResult | ProofResult | Trace | StateGraph | ChanceResult | MendResult) -> str:
+def html(result: Any) -> str:
     """Return HTML for a notebook: a counterexample's sequence diagram, a small state graph, or the text report."""
+    if extension := _extension_renderer(result):
+        return extension.html(result)
     match result:
-        case MendResult():
-            from quorate_reports.extensions.repair.html import render_repair_cell
-
-            return render_repair_cell(result)
         case Trace() as trace:
             return _img_tag(_to_svg(trace), trace_headline(trace))
         case CheckResult(verdict=Violated(trace)) | ProofResult(verdict=Violated(trace)):
@@ -126,6 +101,15 @@ def html(result: CheckResult | ProofResult | Trace | StateGraph | ChanceResult |
         case StateGraph() if len(result.nodes) <= MAX_IMAGE_NODES and has_graphviz():
             return _img_tag(render_dot(graph_to_dot(result), "svg").decode(), line(result))
     return f"<pre>{escape(text(result))}</pre>"
+
+
+def _extension_renderer(result: Any) -> Renderer | None:
+    """Return the renderer of the extension that defines the result's type, or None for a result of the core."""
+    for cls in type(result).__mro__:
+        if cls.__module__ in RENDERERS:
+            renderer: Renderer = load_hook(RENDERERS[cls.__module__])
+            return renderer
+    return None
 
 
 def _img_tag(svg: str, alt: str) -> str:

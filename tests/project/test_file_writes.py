@@ -12,7 +12,7 @@ WRITERS = {
     "checker/quorate/analyses/mutation/mutation_testing.py": "temporary copies of mutants",
     "checker/quorate/analyses/diff/tla/tlc.py": "a temporary TLC configuration",
     "reports/quorate_reports/cli/main.py": "the null device",
-    "reports/quorate_reports/commands/suite/pytest_plugin.py": "a temporary file for the parent process",
+    "reports/quorate_reports/extensions/conformance/pytest_plugin.py": "a temporary file for the parent process",
     "reports/quorate_reports/extensions/playground/playground.py": "the browser's in-memory file system",
 }
 """The modules that write files directly, and what they write."""

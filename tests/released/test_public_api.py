@@ -27,6 +27,7 @@ RESULT_MODULES = (
     "quorate.data.verdict",
     "quorate.extensions.probabilistic.results",
     "quorate.analyses.diff.results",
+    "quorate.analyses.mutation.file_change",
     "quorate.extensions.repair.results",
     "quorate.analyses.show.results",
     "quorate.execution.explain_step",

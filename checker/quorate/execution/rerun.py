@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.reasons import rerun as reasons
+from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
@@ -29,8 +30,7 @@ from quorate.execution.replay_recorded import (
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.execution.state_estimation import StepPattern
-from quorate.extensions.conformance.reasons import ArgumentsUnavailable, NoSuchMessage, StepBlocked
-from quorate.extensions.database.lock_cycle import with_lock_cycle
+from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
 from quorate.language.display_hints import hidden_variables
 from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.loading.property_selection import usable_lemmas
@@ -253,7 +253,7 @@ class _Rerunner:
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
         if explain_lock_cycle(self.model.at(run.last_state)):
-            return Still(with_lock_cycle(self.trace(run, "deadlock", None), self.model))
+            return Still(load_hook(EXPLAIN_LOCK_CYCLE)(self.trace(run, "deadlock", None), self.model))
         steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
         if not steps:
             return Still(self.trace(run, "deadlock", None))

@@ -1,11 +1,12 @@
 """The view that searches and reports have of the steps generated for a database model's transactions.
 
-This module does not import the database package, which most models never load.
+The database extension stores what the core needs as attributes of the model class, and this module reads them.
 """
 
 from __future__ import annotations
 
 import re
+from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import join_names
@@ -15,6 +16,12 @@ UNCAUGHT = "uncaught "
 """The prefix of the string statement that marks the point at which an error leaves a transaction method. The method,
 the exception class and the cause follow, separated by spaces. The marker is also the kind of its coverage site.
 Fingerprints ignore string statements, so the marker does not invalidate a stored search."""
+
+
+class TransactionMethod:
+    """The base class of a method declared with `@transaction` or `@autocommit`. `body` is the method as written."""
+
+    body: FunctionType
 
 
 def transaction_of(model: Any, action: str) -> str | None:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, UsageError
 from quorate.data.trace import Fault
+from quorate.extension_table import BUILD_DATABASE, load_hook
 from quorate.language import versions
 from quorate.language.actions import Action, ActionDeclaration, StepDisabled, StepPruned
 from quorate.language.argument_ranges import disambiguate_ranges
@@ -116,10 +117,7 @@ class Model:
         for prop in properties:
             prop._extend_model(cls, properties)
         if cls._has_database:
-            # Imported lazily because most models have no database.
-            from quorate.extensions.database.build import build_database
-
-            build_database(cls)
+            load_hook(BUILD_DATABASE)(cls)
         if cls._has_processes:
             from quorate.language.processes.build import build_processes
 

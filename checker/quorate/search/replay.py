@@ -20,7 +20,7 @@ from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import find_step_between
-from quorate.extensions.database.lock_cycle import with_lock_cycle
+from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
 from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -88,7 +88,8 @@ class TraceReplayer:
         if self._holds(prop, *views):
             raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
         if prop is NO_LOCK_CYCLE:
-            return with_lock_cycle(self.build_trace("deadlock", None, path), self.model)
+            trace: Trace = load_hook(EXPLAIN_LOCK_CYCLE)(self.build_trace("deadlock", None, path), self.model)
+            return trace
         return self.build_trace(violation.kind, prop.name, path, reason=explain_property(prop, *views))
 
     def _violating_successor(self, prop: Property, old: State) -> State:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
+from quorate_reports import extension_table
 from quorate_reports.cli.command_table import Subcommand
 
 COMMAND_ALIASES = {
@@ -28,9 +29,7 @@ SCHEMA_ALIASES = {"trace": "show", "replay": "show", "trace-check": "check-log"}
 """The command whose output each legacy schema name describes."""
 LEGACY_COMMANDS = {
     "replay": Subcommand("quorate show TRACE --model MODEL", "commands.show.legacy_replay", "ReplayOptions"),
-    "trace-check": Subcommand(
-        "quorate check-log ADAPTER LOG", "extensions.logs.legacy_trace_check", "TraceCheckOptions"
-    ),
+    **{name: Subcommand(*fields) for name, fields in extension_table.LEGACY_COMMANDS.items()},
 }
 """Deprecated commands with no exact equivalent. Each keeps its implementation; its summary is the replacement."""
 

@@ -32,9 +32,10 @@ def write_overview(page: TextPage) -> None:
     page.verbatim("quorate new jobs.py        write a starter model that has a bug", indent=2)
     page.verbatim("quorate check jobs.py      print a shortest counterexample", indent=2)
     page.blank()
+    width = max(map(len, COMMAND_GROUPS)) + 2
     for heading, commands in COMMAND_GROUPS.items():
         for index, (name, command) in enumerate(commands.items()):
-            page.line((f"{'' if index else heading:<9}", BOLD), f"{name:<13}{command.summary}")
+            page.line((f"{'' if index else heading:<{width}}", BOLD), f"{name:<13}{command.summary}")
     page.blank()
     page.line("Run `quorate COMMAND --help` for a command's options.")
 

@@ -18,15 +18,16 @@ from quorate_reports.diagrams.palette import DARK, LIGHT
 PACKAGE_DIR = Path(__file__).parent
 
 
-def render_page(name: str, *, script: str, **values: Any) -> str:
+def render_page(name: str, *, script: str, template_dir: Path | None = None, **values: Any) -> str:
     """Render the template `name` with the style sheet and `script` inlined. All values but Markup are escaped.
 
-    The page's Content Security Policy allows only that script, and no external resources.
+    The page's Content Security Policy allows only that script, and no external resources. An extension passes the
+    folder of its own templates as `template_dir`.
     """
     code = read_asset(script)
     digest = base64.b64encode(hashlib.sha256(code.encode()).digest()).decode()
     values |= {"style": Markup(palette_css() + read_asset("page.css")), "script": Markup(code), "script_digest": digest}
-    return load_template(name).render(values)
+    return _environment(template_dir).get_template(name).render(values)
 
 
 def palette_css() -> str:
@@ -39,7 +40,7 @@ def palette_css() -> str:
 
 
 def load_template(name: str) -> jinja2.Template:
-    return _environment().get_template(name)
+    return _environment(None).get_template(name)
 
 
 def read_asset(name: str) -> str:
@@ -53,9 +54,12 @@ def embedded_json(data: Any) -> Markup:
 
 
 @functools.cache
-def _environment() -> jinja2.Environment:
+def _environment(template_dir: Path | None) -> jinja2.Environment:
+    folders = [PACKAGE_DIR / "templates"]
+    if template_dir is not None:
+        folders.append(template_dir)
     environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(PACKAGE_DIR / "templates"),
+        loader=jinja2.FileSystemLoader(folders),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,

@@ -14,6 +14,9 @@ from quorate.data.errors import QuorateError
 from quorate.host.console import enable_ansi_escapes, is_closed_pipe
 from quorate_reports.text.styled import Segment, StyledText, segment_text
 
+API_WIDTH = 80
+"""The line width of a result that is printed from Python, in characters."""
+
 
 class OutputError(QuorateError):
     """A failure to write a report, for example because standard output is redirected to a full disk."""

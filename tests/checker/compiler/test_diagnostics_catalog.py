@@ -5,7 +5,7 @@ import re
 import pytest
 
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
-from quorate.compiler.diagnostics import ENTRIES
+from quorate.compiler.diagnostics.errors_page import documented_entries
 from quorate.compiler.lint import lint
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
@@ -39,7 +39,7 @@ def found_in(path, entry):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("entry", ENTRIES, ids=lambda entry: entry.code)
+@pytest.mark.parametrize("entry", documented_entries(), ids=lambda entry: entry.code)
 def test_each_example_reports_its_code_at_the_marked_span(entry, written):
     source = entry.source()
     found = [d for d in found_in(written(source), entry) if d.severity == "error" or entry.severity == "warning"]
@@ -55,7 +55,7 @@ def test_each_example_reports_its_code_at_the_marked_span(entry, written):
 
 
 def test_codes_are_unique_and_well_formed():
-    codes = [entry.code for entry in ENTRIES]
+    codes = [entry.code for entry in documented_entries()]
     assert len(set(codes)) == len(codes) >= 30
     assert all(re.fullmatch(r"Q\d{3}", code) for code in codes)
 

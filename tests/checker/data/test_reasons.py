@@ -11,7 +11,11 @@ from quorate.data.reasons.unproved import QueryTimedOut, SolverGaveUp
 from quorate.data.verdict import Preservation, Proof
 from quorate_models.lock_server import LockServer
 
-REASONS = "checker/quorate/data/reasons"
+REASONS = (
+    "checker/quorate/data/reasons/*.py",
+    "checker/quorate/extensions/conformance/reasons.py",
+    "checker/quorate/extensions/receipt/receipt_*.py",
+)
 
 
 def classes(tree: ast.Module) -> set[str]:
@@ -29,10 +33,14 @@ def made(tree: ast.Module) -> set[str]:
     return {ast.unparse(node.func).rpartition(".")[2] for node in ast.walk(tree) if isinstance(node, ast.Call)}
 
 
+def reason_files(repository: Path) -> set[Path]:
+    return {path for pattern in REASONS for path in repository.glob(pattern)}
+
+
 @pytest.fixture(scope="module")
 def reasons(repository: Path) -> dict[str, ast.Module]:
-    """Return the parsed modules of the `reasons` package, by name."""
-    return {path.stem: ast.parse(path.read_bytes()) for path in (repository / REASONS).glob("*.py")}
+    """Return the parsed modules that define reasons, by name."""
+    return {path.stem: ast.parse(path.read_bytes()) for path in reason_files(repository)}
 
 
 def test_each_reason_has_a_message(reasons):
@@ -44,9 +52,10 @@ def test_each_reason_has_a_message(reasons):
 @pytest.mark.slow
 def test_each_reason_is_instantiated_somewhere(repository, reasons):
     calls = set[str]()
+    definitions = reason_files(repository)
     for root in ("checker", "reports"):
         for path in (repository / root).rglob("*.py"):
-            if REASONS not in path.as_posix():
+            if path not in definitions:
                 calls |= made(ast.parse(path.read_bytes()))
     assert set().union(*map(classes, reasons.values())) - calls == set()
 

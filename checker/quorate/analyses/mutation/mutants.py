@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import ast
 import inspect
-from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from types import FunctionType
 
+from quorate.analyses.mutation.file_change import FileChange
+from quorate.analyses.mutation.methods import find_methods, mentions_name
 from quorate.analyses.mutation.operators import (
     COMPARISONS,
     adjacent_literals,
@@ -21,23 +22,19 @@ from quorate.analyses.mutation.operators import (
     swap_operator,
 )
 from quorate.compiler.source import SourceCache
-from quorate.extensions.database.build import DeclaredDatabase
-from quorate.extensions.database.declarations import Transaction
-from quorate.extensions.repair.edits import find_methods, mentions_name
-from quorate.extensions.repair.results import FileChange
+from quorate.extension_table import DATABASE_MUTANTS, load_hook
 from quorate.language.actions import ActionDeclaration
+from quorate.language.generated_steps import TransactionMethod
 from quorate.language.history.erasure import history_lines
-from quorate.language.model import Model, user_classes
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
-from quorate.language.source.locations import find_declaration
 from quorate.language.source.parse_cache import referenced_names
 
 MUTATING_METHODS = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
 """The methods that modify a collection, a network or a database row."""
 OPPOSITE_ENDPOINT = {"src": "dst", "dst": "src"}
-UNIQUE_DROPPED = "unique constraint dropped"
 
 
 @dataclass(frozen=True)
@@ -64,7 +61,7 @@ def generate_mutants(model: type[Model]) -> list[Mutant]:
     """Return all first-order mutants of a model's actions, their helpers and its unique constraints, in source order.
     Inherited methods are included, but properties, `@constraint`s, history updates and helpers that are overridden
     without calling `super()` are not."""
-    mutants = [mutant for table in DeclaredDatabase(model).tables for mutant in _drop_unique_constraints(model, table)]
+    mutants: list[Mutant] = list(load_hook(DATABASE_MUTANTS)(model)) if model._has_database else []
     for owner, name, source in find_methods(model, names_used_by_actions(model)):
         # Mutate the `def` in the class body, not the wrapper that a decorator returns.
         function = inspect.unwrap(source.code)
@@ -77,22 +74,6 @@ def generate_mutants(model: type[Model]) -> list[Mutant]:
     return sorted(dict.fromkeys(mutants), key=lambda mutant: mutant.source_order)
 
 
-def _drop_unique_constraints(model: type[Model], table: str) -> Iterator[Mutant]:
-    """Yield a mutant without each constraint in the `unique=` of a table's declaration."""
-    # A subclass may hold a generated copy of the table, so take the first class whose source declares it.
-    declarations = ((owner, find_declaration(owner, table)) for owner in user_classes(model) if table in vars(owner))
-    owner, declared = next(((owner, statement) for owner, statement in declarations if statement), (model, None))
-    if declared is None or not isinstance(declared.value, ast.Call) or not Path(declared.path).is_file():
-        return
-    path = Path(declared.path)
-    for unique in (keyword.value for keyword in declared.value.keywords if keyword.arg == "unique"):
-        keys = unique.elts if isinstance(unique, ast.List | ast.Tuple | ast.Set) else [unique]
-        for dropped in keys:
-            remaining = ast.List([key for key in keys if key is not dropped])
-            edit = TextEdit(*FileText(path).span(unique), ast.unparse(remaining))
-            yield Mutant(path, (edit,), owner.__module__, table, unique.lineno, UNIQUE_DROPPED)
-
-
 def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     """Return True if the definition of `name` in `owner` may run as an action of the model or as a helper of one."""
     declared = model.lookup(name)
@@ -101,7 +82,7 @@ def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     if isinstance(declared, ActionDeclaration):
         return True
     members = [vars(base)[name] for base in model.__mro__[: model.__mro__.index(owner) + 1] if name in vars(base)]
-    *overrides, own = (member.body if isinstance(member, Transaction) else member for member in members)
+    *overrides, own = (member.body if isinstance(member, TransactionMethod) else member for member in members)
     return all(override is own or _calls_overridden(override, name) for override in overrides)
 
 

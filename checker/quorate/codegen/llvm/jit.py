@@ -20,6 +20,7 @@ from typing import Any
 
 from quorate.codegen.llvm.module import Module
 from quorate.data.errors import InternalError
+from quorate.extension_table import BACK_ENDS, load_hook
 from quorate.host.cache import CacheEntry, cache_entry
 from quorate.host.question import question_digest
 
@@ -30,11 +31,9 @@ NO_OPTIMIZE = "QUORATE_NO_OPTIMIZE"
 
 def backend() -> ModuleType:
     """Return the back end module that compiles and loads code. Raise UsageError on an unsupported platform."""
-    if sys.platform == "emscripten":
-        # Under Pyodide there is no LLVM, and Python itself runs as WebAssembly.
-        from quorate.extensions.playground.wasm import shared_library
-
-        return shared_library
+    if sys.platform in BACK_ENDS:
+        module: ModuleType = load_hook(BACK_ENDS[sys.platform])
+        return module
     from quorate.codegen.llvm import backend as llvm
 
     return llvm

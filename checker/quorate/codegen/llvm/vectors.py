@@ -1,6 +1,6 @@
 """SIMD operations on arrays of 64-bit words. LLVM falls back to scalar code on CPUs without vector instructions.
 
-`quorate.extensions.playground.wasm.intrinsics` implements the ones that the WebAssembly back end needs.
+The playground's `wasm/intrinsics.py` implements the ones that the WebAssembly back end needs.
 """
 
 from __future__ import annotations

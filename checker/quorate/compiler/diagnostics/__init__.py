@@ -1,6 +1,7 @@
 """The catalog of compile errors and warnings, from which docs/reference/errors.md is generated.
 
-Read `entry` first: it defines the format of the entries, which the other modules list by topic.
+Read `entry` first: it defines the format of the entries, which the other modules list by topic. An extension
+lists its own entries: see `quorate.extension_table.DIAGNOSTICS`.
 """
 
 from __future__ import annotations
@@ -14,13 +15,11 @@ from quorate.compiler.diagnostics.processes import PROCESS_ERRORS
 from quorate.compiler.diagnostics.proofs import PROOF_ERRORS
 from quorate.compiler.diagnostics.values import LOOP_ERRORS, TYPE_ERRORS, WRITE_ERRORS
 from quorate.compiler.diagnostics.warnings import WARNINGS
-from quorate.extensions.database.diagnostics import DATABASE_ERRORS
 
 _UNSORTED = (
     *DECLARATION_ERRORS,
     *METHOD_ERRORS,
     *PROCESS_ERRORS,
-    *DATABASE_ERRORS,
     *CONSTRUCT_ERRORS,
     *NAME_ERRORS,
     *TYPE_ERRORS,

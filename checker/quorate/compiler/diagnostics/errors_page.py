@@ -9,7 +9,7 @@ from quorate.compiler.diagnostics import ENTRIES, Entry
 from quorate.compiler.diagnostics.entry import EXAMPLE_MODEL
 from quorate.compiler.diagnostics.processes import QUEUE_MODEL
 from quorate.compiler.diagnostics.warnings import COUNTER_MODEL
-from quorate.extensions.database.diagnostics import SHOP_MODEL
+from quorate.extension_table import DIAGNOSTICS, load_hook
 
 INTRODUCTION = """\
 # Compile errors and warnings
@@ -40,7 +40,6 @@ SECTION_TITLES = {
 }
 SECTION_NOTES = {
     "Q6": f"The process examples, Q610 to Q615, belong to this model:\n\n```python\n{QUEUE_MODEL}```\n\n",
-    "Q7": f"Examples without a class belong to this model:\n\n```python\n{SHOP_MODEL}```\n\n",
     "Q8": "Only `quorate prove -p NAME=any` reports these errors.\n\n",
     "Q9": f"Warnings do not stop a check. The examples belong to this model:\n\n```python\n{COUNTER_MODEL}```\n\n",
 }
@@ -52,18 +51,33 @@ REPLACEMENTS_HEADER = """
 """
 
 
+def documented_entries() -> list[Entry]:
+    """Return the entries of the core and of the extensions, ordered by code."""
+    entries = list(ENTRIES)
+    for module in DIAGNOSTICS.values():
+        entries += load_hook(module).ENTRIES
+    return sorted(entries, key=lambda entry: entry.code)
+
+
 def render_errors_page() -> str:
     """Return the error reference as Markdown."""
     parts = [INTRODUCTION, _python_code_block(EXAMPLE_MODEL), "\n"]
     for prefix, title in SECTION_TITLES.items():
-        parts.append(f"\n## {title}\n\n{SECTION_NOTES.get(prefix, '')}")
-        parts += ["\n".join(_format_entry(entry) for entry in ENTRIES if entry.code.startswith(prefix))]
+        parts.append(f"\n## {title}\n\n{_section_note(prefix)}")
+        parts += ["\n".join(_format_entry(entry) for entry in documented_entries() if entry.code.startswith(prefix))]
     parts.append(REPLACEMENTS_HEADER)
     for hint in dict.fromkeys([*MODULE_HINTS.values(), *FUNCTION_HINTS.values()]):
         names = [f"`{name}`" for name, text in MODULE_HINTS.items() if text == hint]
         names += [f"`{name}()`" for name, text in FUNCTION_HINTS.items() if text == hint]
         parts.append(f"| {', '.join(names)} | {hint.replace('|', chr(92) + '|')} |\n")
     return "".join(parts)
+
+
+def _section_note(prefix: str) -> str:
+    if prefix in DIAGNOSTICS:
+        model = load_hook(DIAGNOSTICS[prefix]).EXAMPLE_MODEL
+        return f"Examples without a class belong to this model:\n\n{_python_code_block(model)}\n"
+    return SECTION_NOTES.get(prefix, "")
 
 
 def _format_entry(entry: Entry) -> str:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
-from quorate.extensions.conformance import reasons as conformance
+from quorate.data.reasons import disabled_step
 
 # -- a step is blocked
 
@@ -23,9 +23,9 @@ class DroppedByConstraint:
 BlockedReason: TypeAlias = (
     NoMatchingStep
     | DroppedByConstraint
-    | conformance.StepBlocked
-    | conformance.NoSuchMessage
-    | conformance.ArgumentsUnavailable
+    | disabled_step.StepBlocked
+    | disabled_step.NoSuchMessage
+    | disabled_step.ArgumentsUnavailable
 )
 
 
@@ -36,7 +36,7 @@ def describe_blocked(reason: BlockedReason) -> str:
         case DroppedByConstraint(constraint):
             return f"its successor state violates the state constraint {constraint}"
         case _:
-            return conformance.describe_rejection(reason)
+            return disabled_step.describe_disabled_step(reason)
 
 
 # -- the trace replays, but the failure is gone

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 
+from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.expression_values import show_value
 from quorate.execution.ignore_guards import force_step
@@ -13,9 +14,7 @@ from quorate.extensions.conformance.argument_narrowing import narrow_action
 from quorate.extensions.conformance.event import ConformanceFailure, Event, EventInterpreter
 from quorate.extensions.conformance.reasons import (
     ArgumentOutOfType,
-    ArgumentsUnavailable,
     CanceledStepObserved,
-    NoSuchMessage,
     OrderConflict,
     RejectionReason,
 )

@@ -8,6 +8,7 @@ from enum import Enum, auto
 from typing import Any
 
 from quorate.data.errors import ParameterError, did_you_mean
+from quorate.data.reasons.disabled_step import StepBlocked
 from quorate.data.trace import Data
 from quorate.execution.explain_step import Attempt
 from quorate.execution.partial_state_match import mismatched_names, mismatched_parts, observation_key, partially_matches
@@ -15,12 +16,7 @@ from quorate.execution.step_patterns import resolve_value
 from quorate.extensions.conformance.id_binding import parse_node_name
 from quorate.extensions.conformance.inferred_steps import LogExplanation
 from quorate.extensions.conformance.normalize_values import normalize_value
-from quorate.extensions.conformance.reasons import (
-    RejectionReason,
-    StateDiffers,
-    StepBlocked,
-    StepFails,
-)
+from quorate.extensions.conformance.reasons import RejectionReason, StateDiffers, StepFails
 from quorate.language.model import Model
 from quorate.language.parsing.values import NodeResolver, coerce_or_keep
 from quorate.language.state import State, value_to_data

@@ -6,6 +6,13 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
+from quorate.data.reasons.disabled_step import (
+    ArgumentsUnavailable,
+    DisabledStep,
+    NoSuchMessage,
+    StepBlocked,
+    describe_disabled_step,
+)
 
 
 @dataclass(frozen=True)
@@ -16,17 +23,8 @@ class StateDiffers:
 
 
 @dataclass(frozen=True)
-class StepBlocked:
-    condition: str
-
-
-@dataclass(frozen=True)
 class StepFails:
     message: str
-
-
-class NoSuchMessage(Fieldless):
-    """A step that receives a message that is not in transit."""
 
 
 @dataclass(frozen=True)
@@ -35,10 +33,6 @@ class ArgumentOutOfType:
 
     value: Any
     kind: str
-
-
-class ArgumentsUnavailable(Fieldless):
-    """A step whose arguments each have the right type, but cannot be chosen together in the current state."""
 
 
 class OrderConflict(Fieldless):
@@ -50,14 +44,7 @@ class CanceledStepObserved(Fieldless):
 
 
 RejectionReason: TypeAlias = (
-    StateDiffers
-    | StepBlocked
-    | StepFails
-    | NoSuchMessage
-    | ArgumentOutOfType
-    | ArgumentsUnavailable
-    | OrderConflict
-    | CanceledStepObserved
+    DisabledStep | StateDiffers | StepFails | ArgumentOutOfType | OrderConflict | CanceledStepObserved
 )
 
 
@@ -65,16 +52,12 @@ def describe_rejection(reason: RejectionReason) -> str:
     match reason:
         case StateDiffers(variables):
             return "; ".join(f"{name} is {seen!r}, but {modeled!r} in the model" for name, seen, modeled in variables)
-        case StepBlocked(condition):
-            return condition
+        case StepBlocked() | NoSuchMessage() | ArgumentsUnavailable():
+            return describe_disabled_step(reason)
         case StepFails(message):
             return message
-        case NoSuchMessage():
-            return "no such message is in transit"
         case ArgumentOutOfType(value, kind):
             return f"{value} is not a value of {kind}"
-        case ArgumentsUnavailable():
-            return "the model does not allow these arguments in this state"
         case OrderConflict():
             return "its result contradicts the steps that overlap it"
         case CanceledStepObserved():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-SHOP_MODEL = """\
+EXAMPLE_MODEL = """\
 from quorate import F, Postgres, autocommit, table, transaction
 
 
@@ -16,7 +16,7 @@ class Shop(Model):
 """
 
 
-DATABASE_ERRORS = (
+ENTRIES = (
     Entry(
         "Q701",
         "unknown isolation level or invalid database option",
@@ -73,7 +73,7 @@ def buy(self, c):
     #      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
     item.delete()
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q705",
@@ -85,7 +85,7 @@ def buy(self, c):
     self.items.filter(stok=1).update(stock=0)
 #   ^^^^^^^^^^^^^^^^^^^^^^^^^
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q706",
@@ -101,7 +101,7 @@ def buy(self, c):
     finally:
         self.items.delete()
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q707",
@@ -114,7 +114,7 @@ def buy(self, c):
     #      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
         self.items.update(stock=0)
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q708",
@@ -131,7 +131,7 @@ def buy(self, c):
     except Exception:
         self.items.delete()
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q709",
@@ -146,7 +146,7 @@ def buy(self, c):
     #  ^^^^^^^^^^
         self.items.update(stock=0)
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
     Entry(
         "Q710",
@@ -159,6 +159,6 @@ def refill(self):
     self.items.update(stock=2)
 #   ^^^^^^^^^^^^^^^^^^^^^^^^^^
 """,
-        SHOP_MODEL,
+        EXAMPLE_MODEL,
     ),
 )

@@ -11,15 +11,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from quorate.analyses.mutation import operators
+from quorate.analyses.mutation.methods import mentions_name
 from quorate.extensions.repair.call_samples import CallSampler
-from quorate.extensions.repair.edits import (
-    DISABLE_ACTION,
-    Edit,
-    EditableMethod,
-    find_accesses,
-    is_require,
-    mentions_name,
-)
+from quorate.extensions.repair.edits import DISABLE_ACTION, Edit, EditableMethod, find_accesses, is_require
 from quorate.extensions.repair.guard_synthesis import CandidateGuard, GuardSynthesizer, conjoin
 from quorate.extensions.repair.quantifier_edits import instantiate_any, narrow_filters
 from quorate.extensions.repair.results import Tradeoff

@@ -5,20 +5,17 @@ from __future__ import annotations
 import ast
 import copy
 import functools
-import inspect
 import itertools
 import re
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, Literal, TypeAlias
 
-from quorate.compiler.source import SourceCache, SourceFunction
+from quorate.compiler.source import SourceFunction
 from quorate.data.errors import LoadError, Span
 from quorate.language.actions import require
-from quorate.language.model import Model, user_classes
 from quorate.language.source.parse_cache import exec_source, parse_file
-from quorate.language.transform.generated_functions import as_written, generated_tree
 
 SWITCH_VARIABLE = "mend_"
 """The state variable that selects the active candidate. No step changes it, and 0 selects the unedited model."""
@@ -118,30 +115,6 @@ class EditableMethod:
 
     def edit(self, node: ast.stmt | ast.expr, kind: EditKind, code: str) -> Edit:
         return Edit(self.name, self._indices[id(node)], kind, code)
-
-
-def find_methods(model: type[Model], names: Container[str]) -> Iterator[tuple[type, str, SourceFunction]]:
-    """Yield the class, name and source of each user-written definition of the named methods, in MRO order. Overridden
-    definitions are included, but generated ones, such as faults, timers and the steps of a process, are not."""
-    sources = SourceCache()
-    for owner in user_classes(model):
-        for name, member in vars(owner).items():
-            if name not in names or name.startswith("__"):
-                continue
-            # Unwrap an action or transaction, a property, or a cached property.
-            function = next((getattr(member, key) for key in ("body", "fget", "func") if hasattr(member, key)), member)
-            function = function if isinstance(function, FunctionType) else inspect.unwrap(function)
-            if isinstance(function, FunctionType) and generated_tree(as_written(function)) is None:
-                try:
-                    source = sources.function(as_written(function))
-                except LoadError:
-                    continue
-                if not source.path.startswith("<") or source.path.startswith("<ipython"):
-                    yield owner, name, source
-
-
-def mentions_name(tree: ast.AST, name: str) -> bool:
-    return any(isinstance(node, ast.Name) and node.id == name for node in ast.walk(tree))
 
 
 def find_accesses(tree: ast.AST, self_name: str) -> set[tuple[str, str]]:

@@ -11,8 +11,9 @@ import ast
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
+from quorate.analyses.mutation.methods import find_methods
 from quorate.compiler.source import SourceFunction
-from quorate.extensions.repair.edits import DISABLE_ACTION, STANDALONE_KINDS, Edit, find_methods, is_require
+from quorate.extensions.repair.edits import DISABLE_ACTION, STANDALONE_KINDS, Edit, is_require
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.terms_in_scope import user_variables
 from quorate.language.model import Model

@@ -8,9 +8,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from quorate.extensions.repair.edits import EditableMethod, build_edited_function, find_methods
+from quorate.analyses.mutation.file_change import FileChange
+from quorate.analyses.mutation.methods import find_methods
+from quorate.extensions.repair.edits import EditableMethod, build_edited_function
 from quorate.extensions.repair.repair_target import RepairTarget
-from quorate.extensions.repair.results import FileChange, Mend
+from quorate.extensions.repair.results import Mend
 from quorate.extensions.repair.source_patches import UnpatchableError
 from quorate.language.model import derive_model, user_classes
 from quorate.language.source.edits import FileText

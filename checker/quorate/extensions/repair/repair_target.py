@@ -9,17 +9,11 @@ from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
+from quorate.analyses.mutation.methods import find_methods
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
 from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES, apply_keywords
-from quorate.extensions.repair.edits import (
-    Edit,
-    EditableMethod,
-    SwitchedEdits,
-    VariableSource,
-    build_edited_function,
-    find_methods,
-)
+from quorate.extensions.repair.edits import Edit, EditableMethod, SwitchedEdits, VariableSource, build_edited_function
 from quorate.extensions.repair.process_steps import editable_steps
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
+from quorate.analyses.mutation.file_change import FileChange
 from quorate.data.renderer_hook import Renderable
-from quorate.language.source.edits import FileText, TextEdit, short_diff
 
 if TYPE_CHECKING:
     from quorate.extensions.repair.edits import Edit
@@ -27,26 +26,6 @@ Rejection: TypeAlias = Literal["monitor", "remote write", "service", "bound", "t
 feeds a property ("monitor"), overwrites the state of all nodes ("remote write"), disables behavior ("service"), reads
 a `Bound` or fails at a larger one ("bound"), fails as written to the file ("text"), or could not be checked ("size",
 "time")."""
-
-
-@dataclass(frozen=True)
-class FileChange:
-    """The text `edits` that a repair or a mutant makes to the file at `path`."""
-
-    path: Path
-    edits: tuple[TextEdit, ...]
-
-    def after(self) -> str:
-        """Return the text of the file with the edits applied."""
-        return FileText(self.path).apply_edits(self.edits)
-
-    def content(self) -> bytes:
-        """Return the edited file as bytes, in its original encoding."""
-        return FileText(self.path).encode(self.after())
-
-    def diff(self) -> str:
-        """Return the changed lines as a unified diff without context."""
-        return short_diff(FileText(self.path).text, self.after())
 
 
 @dataclass(frozen=True)

@@ -8,6 +8,7 @@ import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
+from quorate.analyses.mutation.file_change import FileChange
 from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES
 from quorate.extensions.repair.edits import (
     DISABLE_ACTION,
@@ -17,7 +18,7 @@ from quorate.extensions.repair.edits import (
     apply_edits,
     parse_expr,
 )
-from quorate.extensions.repair.results import FileChange, MendPlace
+from quorate.extensions.repair.results import MendPlace
 from quorate.extensions.repair.unparse import most_common_quote, tidy_source, unparse_one_line, unparse_reusing
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 

@@ -8,13 +8,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate.analyses.mutation.methods import find_methods
 from quorate.extensions.database.build import DeclaredDatabase
 from quorate.extensions.database.declarations import Transaction
 from quorate.extensions.database.frontend.helper_inlining import runs_statements
 from quorate.extensions.repair import lock_edits
 from quorate.extensions.repair.atomic_block_edits import move_into_transaction
 from quorate.extensions.repair.conditional_update_edits import conditional_update_edits
-from quorate.extensions.repair.edits import Edit, EditableMethod, build_edited_function, find_methods
+from quorate.extensions.repair.edits import Edit, EditableMethod, build_edited_function
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Tradeoff
 from quorate.extensions.repair.sql_method import SqlMethod

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
-from itertools import pairwise
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, assert_never, get_args
 
@@ -13,7 +12,7 @@ from quorate.data.trace import Trace
 from quorate.execution.explain_step import Attempt, why
 from quorate.execution.rerun import model_for_trace
 from quorate.execution.rerun_outcome import Still
-from quorate.execution.state_estimation import find_step_between
+from quorate.extension_table import load_hook
 from quorate.host import shell
 from quorate.host.input import is_piped
 from quorate.language.loading.finder import resolve_model_file
@@ -28,6 +27,7 @@ from quorate_reports.commands.show.options import ShowOptions, is_trace_file, re
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.text import write_sequence_report
+from quorate_reports.extension_table import EXPORT_SQL
 from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.trace import write_trace_report
@@ -157,18 +157,9 @@ def _export_state_graph(trace: Trace, spec: str | None, faults: FaultBudgets | N
 
 def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | None) -> bytes:
     """Return SQL that reproduces the trace in a real database. Raises UsageError if the model has no database."""
-    from quorate.extensions.database.sql_sessions import build_sessions
-    from quorate_reports.extensions.database.sql_script import sessions_to_sql
-
     with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model_class:
-        model = model_class(**dict(trace.parameters))
-        states = [model.state_from_data(dict(step.state)) for step in trace.steps]
-        taken = (
-            find_step_between(model, old, new, step.action)
-            for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True)
-        )
-        sessions = build_sessions(model, states[0], [step for step in taken if step is not None])
-    return sessions_to_sql(sessions, failure_label(trace)).encode(errors="backslashreplace")
+        script: str = load_hook(EXPORT_SQL)(trace, model_class(**dict(trace.parameters)), failure_label(trace))
+    return script.encode(errors="backslashreplace")
 
 
 def _export_trace(trace: Trace, view: StateView, fmt: ExportFormat, replay: TraceReplay | None) -> bytes:

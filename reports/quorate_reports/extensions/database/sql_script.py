@@ -3,16 +3,29 @@
 from __future__ import annotations
 
 import textwrap
-from typing import TYPE_CHECKING
+from itertools import pairwise
 
 from quorate.data.errors import join_names
+from quorate.data.trace import Trace
+from quorate.execution.state_estimation import find_step_between
+from quorate.extensions.database.sql_sessions import SessionLine, SqlSessions, build_sessions
+from quorate.language.model import Model
 from quorate_reports.text.values import printable
-
-if TYPE_CHECKING:
-    from quorate.extensions.database.sql_sessions import SessionLine, SqlSessions
 
 MAX_COLUMN_WIDTH = 100
 """Longer statements overflow into the next column."""
+
+
+def trace_to_sql(trace: Trace, model: Model, title: str) -> str:
+    """Return a script that reproduces a trace in a real database. Raise UsageError if the model has no database."""
+    states = [model.state_from_data(dict(step.state)) for step in trace.steps]
+    # A trace stores neither SQL nor the parts of its titles, so take each step again.
+    taken = (
+        find_step_between(model, old, new, step.action)
+        for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True)
+    )
+    sessions = build_sessions(model, states[0], [step for step in taken if step is not None])
+    return sessions_to_sql(sessions, title)
 
 
 def sessions_to_sql(sessions: SqlSessions, title: str) -> str:

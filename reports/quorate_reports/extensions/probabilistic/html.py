@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from pathlib import Path
 
 from markupsafe import Markup
 
@@ -45,6 +46,7 @@ def render_chance_html(result: ChanceResult, *, reproduce: str, model: Model) ->
     return render_page(
         "chance.html",
         script="report.js",
+        template_dir=Path(__file__).parent,
         title=f"{printable(result.model)}: {answers[0].name}",
         model=printable(result.model),
         parameters=[(printable(name), format_value(setting)) for name, setting in result.parameters.items()],

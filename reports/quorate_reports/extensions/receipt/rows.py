@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from quorate.analyses.mutation.mutants import UNIQUE_DROPPED, Mutant
+from quorate.analyses.mutation.mutants import Mutant
 from quorate.data.errors import join_names
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
+from quorate.extensions.database.mutants import UNIQUE_DROPPED
 from quorate.extensions.receipt.code_evidence import ConformanceEvidence
 from quorate.extensions.receipt.receipt_findings import (
     ConformanceFinding,

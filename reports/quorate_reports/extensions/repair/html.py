@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from html import escape
+from pathlib import Path
 
 from quorate.extensions.repair.results import Mend, MendResult
 from quorate_reports.extensions.repair.text import describe_tradeoff, repair_headline, repair_notes
@@ -28,6 +29,7 @@ def render_repair_page(result: MendResult, *, reproduce: str) -> str:
     return render_page(
         "mend.html",
         script="report.js",
+        template_dir=Path(__file__).parent,
         title=f"{printable(result.model)}: {repair_headline(result)}",
         model=printable(result.model),
         parameters=[(printable(name), format_value(value)) for name, value in result.parameters.items()],

@@ -10,7 +10,8 @@ from quorate.language.source.edits import FileText
 from quorate_reports.extensions.repair.code_advice import describe_code_change
 
 if TYPE_CHECKING:
-    from quorate.extensions.repair.results import FileChange, Mend, MendResult
+    from quorate.analyses.mutation.file_change import FileChange
+    from quorate.extensions.repair.results import Mend, MendResult
 
 
 def repair_result_to_data(result: MendResult, code: Exit, reproduce: str) -> dict[str, Any]:

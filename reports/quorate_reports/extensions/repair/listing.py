@@ -18,7 +18,8 @@ from quorate.language.loading.importer import SOURCES_KEY
 from quorate.language.model import Model, user_classes
 
 if TYPE_CHECKING:
-    from quorate.extensions.repair.results import FileChange, MendResult
+    from quorate.analyses.mutation.file_change import FileChange
+    from quorate.extensions.repair.results import MendResult
 
 LISTING_FORMAT = 1
 

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from quorate_reports import extension_table
+
 SCHEMA_DIR = Path(__file__).parent
 URN_PREFIX = "urn:quorate:schema:"
 COMMON_SCHEMA = "common"
@@ -18,8 +20,8 @@ COMMON_SCHEMA = "common"
 
 def schema_names() -> tuple[str, ...]:
     """Return the names of the reports that have a schema: the commands, and "trace" for trace files."""
-    names = sorted(path.name.removesuffix(".schema.json") for path in SCHEMA_DIR.glob("*.schema.json"))
-    return tuple(name for name in names if name != COMMON_SCHEMA)
+    names = [path.name.removesuffix(".schema.json") for path in SCHEMA_DIR.glob("*.schema.json")]
+    return tuple(name for name in sorted([*names, *extension_table.SCHEMA_DIRS]) if name != COMMON_SCHEMA)
 
 
 def bundled_schema(name: str) -> dict[str, Any]:
@@ -35,7 +37,8 @@ def bundled_schema(name: str) -> dict[str, Any]:
 
 
 def _read_schema(name: str) -> dict[str, Any]:
-    data: dict[str, Any] = json.loads((SCHEMA_DIR / f"{name}.schema.json").read_text(encoding="utf-8"))
+    folder = extension_table.SCHEMA_DIRS.get(name, SCHEMA_DIR)
+    data: dict[str, Any] = json.loads((folder / f"{name}.schema.json").read_text(encoding="utf-8"))
     return data
 
 

@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.analyses.mutation.file_change import FileChange
 from quorate.data.errors import Exit
 from quorate.extensions.repair import repair
-from quorate.extensions.repair.results import FileChange, Mend, MendPlace, MendResult
+from quorate.extensions.repair.results import Mend, MendPlace, MendResult
 from quorate.language.source.edits import TextEdit
 from quorate_reports.extensions.repair import listing
 

@@ -1,0 +1,37 @@
+"""The source of a model's user-written methods, which mutants and repairs edit."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from collections.abc import Container, Iterator
+from types import FunctionType
+
+from quorate.compiler.source import SourceCache, SourceFunction
+from quorate.data.errors import LoadError
+from quorate.language.model import Model, user_classes
+from quorate.language.transform.generated_functions import as_written, generated_tree
+
+
+def find_methods(model: type[Model], names: Container[str]) -> Iterator[tuple[type, str, SourceFunction]]:
+    """Yield the class, name and source of each user-written definition of the named methods, in MRO order. Overridden
+    definitions are included, but generated ones, such as faults, timers and the steps of a process, are not."""
+    sources = SourceCache()
+    for owner in user_classes(model):
+        for name, member in vars(owner).items():
+            if name not in names or name.startswith("__"):
+                continue
+            # Unwrap an action or transaction, a property, or a cached property.
+            function = next((getattr(member, key) for key in ("body", "fget", "func") if hasattr(member, key)), member)
+            function = function if isinstance(function, FunctionType) else inspect.unwrap(function)
+            if isinstance(function, FunctionType) and generated_tree(as_written(function)) is None:
+                try:
+                    source = sources.function(as_written(function))
+                except LoadError:
+                    continue
+                if not source.path.startswith("<") or source.path.startswith("<ipython"):
+                    yield owner, name, source
+
+
+def mentions_name(tree: ast.AST, name: str) -> bool:
+    return any(isinstance(node, ast.Name) and node.id == name for node in ast.walk(tree))

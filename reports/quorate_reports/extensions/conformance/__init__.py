@@ -1,0 +1,1 @@
+"""The pytest options and hooks for simulation tests of real code. Start with `pytest_plugin.py`."""
