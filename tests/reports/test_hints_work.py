@@ -165,9 +165,8 @@ OVERFLOW = """
     ],
     ids=["a full network", "faults in the file", "an overflow"],
 )
-def test_mend_is_suggested_only_if_it_accepts_the_model(body, name, is_accepted, load, quorate):
+def test_mend_refuses_what_no_source_edit_can_repair(body, name, is_accepted, load, quorate):
     model = f"{load(body)}:{name}"
-    assert ("quorate mend" in quorate("check", model, "--no-z3").out) == is_accepted
     assert (quorate("mend", model, "--max-time", "1").code != 2) == is_accepted
 
 

@@ -266,8 +266,8 @@ def test_interrupted_sweep_skips_remaining_points(quorate, models, monkeypatch, 
 def test_counterexample_is_saved_and_can_be_shown(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe")
     saved = Path("quorate-out/counters-Unsafe/small.trace.json")
-    assert outcome.out.splitlines()[-2].endswith(":  quorate show")
-    assert outcome.out.splitlines()[-1].endswith(f":  quorate mend {models}:Unsafe")
+    assert outcome.out.splitlines()[-1].endswith(":  quorate show")
+    assert "quorate mend" not in outcome.out
     trace = read_trace(saved)
     assert [step.state for step in trace.steps] == [{"x": 0}, {"x": 1}, {"x": 2}]
     assert trace.reproduce in quorate("check", f"{models}:Unsafe", "-v").out

@@ -11,7 +11,7 @@ from quorate.data.fieldless import Fieldless
 # -- suggested commands
 
 CommandGoal: TypeAlias = Literal[
-    "show", "mend", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
+    "show", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
     "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness", "reduce",
 ]  # fmt: skip
 
@@ -28,8 +28,6 @@ def command_label(suggestion: SuggestedCommand) -> str:
     match suggestion.goal:
         case "show":
             return "View as a diagram"
-        case "mend":
-            return "Search for a repair"
         case "check point":
             return "Show a counterexample"
         case "explore":

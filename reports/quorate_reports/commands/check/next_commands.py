@@ -12,13 +12,10 @@ from typing import TYPE_CHECKING, Any
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
-from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
-from quorate.execution.missing_guard_hints import is_full_network
 from quorate.host import shell
 from quorate.host.deadline import Deadline
-from quorate.host.input import STDIN_PATH
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data, increment_parameters
 from quorate_reports.cli.faults import FaultBudgets
@@ -53,12 +50,8 @@ def suggest_next_steps(
     """Suggest follow-up commands for a verdict. `options` are the check's options, and `files` the files it saved."""
     params = _nondefault_parameters(model)
     match result.verdict:
-        case Violated(trace):
-            repair = shell_command("mend", _RepairOptions(options.model, (), options.faults), params)
-            return [
-                *suggest_show(files),
-                *([SuggestedCommand("mend", repair)] if _can_repair(model, trace, options) else []),
-            ]
+        case Violated():
+            return suggest_show(files)
         case Vacuous():
             return [suggest_explore(options.model)]
         case Inconclusive(_, cause):
@@ -117,17 +110,6 @@ def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptio
     return [SuggestedCommand("raise bound" if bound else "enlarge", command)]
 
 
-def _can_repair(model: Model, trace: Trace, options: CheckOptions) -> bool:
-    """Return True if `quorate mend` accepts this model and this violation."""
-    if options.model == str(STDIN_PATH) or is_full_network(trace.fault):
-        return False
-    if options.faults is None and "fault_actions" in vars(type(model)):
-        # The file itself calls `with_faults`, so the class has no source to edit.
-        return False
-    # `--along` covers only some executions, and a state without successors may be an intended final state.
-    return options.along is None and trace.kind != "deadlock"
-
-
 def _suggest_disk_search(
     options: CheckOptions, params: Mapping[str, Any], goal: CommandGoal, folder: Path, *flags: str
 ) -> SuggestedCommand:
@@ -162,13 +144,6 @@ def suggest_show(files: Sequence[Path]) -> list[SuggestedCommand]:
 class _ModelOptions:
     model: str = argument("MODEL", MODEL_HELP)
     parameters: tuple[str, ...] = parameters_option()
-
-
-@dataclass(frozen=True)
-class _RepairOptions(_ModelOptions):
-    """The model, parameters and faults of a check, for formatting a `mend` command."""
-
-    faults: FaultBudgets | None = faults_option()
 
 
 @dataclass(frozen=True)

@@ -27,7 +27,7 @@ receipt to rule out a vacuous pass, and include its report with your change. Eve
 HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
 """The sections of `language.md`, in order."""
 Tool: TypeAlias = Callable[..., Awaitable[ToolAnswer]]
-REPAIR_HINT = "fix the model, by hand or with the mend tool if check suggests it, then run check again"
+REPAIR_HINT = "fix the model, by hand or from a proposal of the mend tool, then run check again"
 PROGRESS_INTERVAL_SECONDS = 2
 READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, open_world_hint=False)
 ADDS_FILES = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)

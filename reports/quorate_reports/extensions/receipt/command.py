@@ -54,6 +54,8 @@ ReceiptFormat: TypeAlias = Literal["text", "markdown", "json"]
 class ReceiptOptions:
     """Summarize on one page what has been verified about a model and its code, and what has not.
 
+    This command is experimental: a ✓ means that its checks found no gap, not that none exists.
+
     It also looks for vacuous results: a property that is true by definition, an action that is never taken, a bound
     that hides a bug, a test that never calls the code. Each is reported and withholds the ✓. The receipt is saved with
     a digest of every file that it covers. --verify compares the digests with the current files, then recomputes

@@ -50,6 +50,8 @@ REPORT_FILE = "mend.json"
 class MendOptions:
     """Search for the smallest changes to a model's source after which all of its properties hold.
 
+    This command is experimental: its first proposal is often not the right fix, so read a repair before you apply it.
+
     Exit code: 0 a repair was found, 10 none was found, 20 the search stopped early; 2 nothing to repair, or usage
     error; 150 the model does not load, 151 bad parameter, 255 internal error.
     """
