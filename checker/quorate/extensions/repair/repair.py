@@ -21,6 +21,7 @@ from quorate.execution.missing_guard_hints import FULL_NETWORK_HINT
 from quorate.execution.state_estimation import find_step_between
 from quorate.extensions.repair.call_samples import CallLog, CallSampler, NativeStep
 from quorate.extensions.repair.candidates import Candidate, CandidateGenerator
+from quorate.extensions.repair.deadlocks import rank_by_deadlocks
 from quorate.extensions.repair.declaration_edits import declaration_repairs, find_full_network
 from quorate.extensions.repair.edit_pairs import best_pairs
 from quorate.extensions.repair.monitors import Monitor
@@ -127,6 +128,7 @@ def mend(
                 stopped = clock.reason
             if changes := _verify_transaction_repairs(verifier, found):
                 header = type(base.model).__name__, base.model.parameter_values, first.failure.violated
+                changes = rank_by_deadlocks(verifier, changes)
                 return MendResult(*header, changes, tried, stopped, rejected=tuple((+verifier.rejected).items()))
             clock.has_candidates = False
         return _RepairSearch(verifier, base, first.failure, clock, tried).run()
@@ -207,7 +209,7 @@ class _RepairSearch:
                     self.monitor.is_observer,
                     liveness=self.failures[0].is_liveness,
                 )
-                changes = selector.select([*self.verified.values()])
+                changes = rank_by_deadlocks(self.verifier, selector.select([*self.verified.values()]))
         if self.verifier.rejected["time"]:
             stopped = stopped or TIMEOUT_REASON
         model = self.base.model

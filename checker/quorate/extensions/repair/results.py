@@ -55,6 +55,7 @@ class Mend:
     pairs that are no longer reached. `cost` is the requirement that the repair places on the real system, if any.
     `is_whole` is True if no good behavior is known to be lost. `fails_at` lists the next larger parameter values, as
     `name=value`, at which the repair fails, and `unchecked_at` the next larger bounds whose search did not finish.
+    `introduces_deadlock` is True if the repaired model has a kind of deadlock that the original model does not have.
     """
 
     places: tuple[MendPlace, ...]
@@ -68,6 +69,7 @@ class Mend:
     is_whole: bool = False
     fails_at: tuple[str, ...] = ()
     unchecked_at: tuple[str, ...] = ()
+    introduces_deadlock: bool = False
 
     @property
     def text(self) -> str:

@@ -40,6 +40,7 @@ def _repair_to_data(change: Mend) -> dict[str, Any]:
         "never": [{"variable": name, "value": value} for name, value in change.never],
         "fails_at": list(change.fails_at),
         "unchecked_at": list(change.unchecked_at),
+        "introduces_deadlock": change.introduces_deadlock,
         "cost": change.cost or None,
         "files": [_file_to_data(file) for file in change.files],
     }

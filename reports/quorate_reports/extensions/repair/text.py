@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 MAX_LISTED_LOSSES = 2
 """The number of lost action orderings or values that are listed for a repair."""
 LOSSLESS_TEXT = "no known correct behavior is lost"
+DEADLOCK_TEXT = "introduces a deadlock, which `check --deadlock` shows"
 LOSSY_WARNING = "the best repair rules out correct behavior, so it may only hide the bug"
 TRADEOFF_TEXTS = {
     "happens": "assumes fairness: the action is eventually taken if it stays enabled",
@@ -88,8 +89,10 @@ def write_repairs(page: TextPage, result: MendResult) -> None:
 
 
 def describe_tradeoff(change: Mend) -> str:
-    """Describe a repair's cost, and the larger sizes at which it fails or was not verified."""
+    """Describe a repair's cost, any new deadlock, and the larger sizes at which it fails or was not verified."""
     clauses = [_describe_cost(change)]
+    if change.introduces_deadlock:
+        clauses.append(DEADLOCK_TEXT)
     if change.fails_at:
         clauses.append(f"fails at {join_names(change.fails_at)}")
     if change.unchecked_at:
