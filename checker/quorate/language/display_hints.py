@@ -4,8 +4,17 @@ from __future__ import annotations
 
 import enum
 import re
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Mapping, Sequence
+from itertools import groupby
+from typing import Any, NamedTuple
+
+
+class TitlePart(NamedTuple):
+    """The formatted arguments of one call that labels a step. `is_generated` is False for the model's own `title`."""
+
+    words: tuple[str, ...]
+    values: Mapping[str, str]
+    is_generated: bool
 
 
 def title(model: Any, *words: Any, **values: Any) -> None:
@@ -14,22 +23,37 @@ def title(model: Any, *words: Any, **values: Any) -> None:
     `words` are printed in order, followed by `values` as `name=value`. Several calls in one step are concatenated. The
     state is not affected.
     """
-    record_title(model, *words, **values)
+    _record_part(model, words, values, is_generated=False)
 
 
 def record_title(model: Any, /, *words: Any, **values: Any) -> None:
-    """Label the current step like `title`, but also accept a value named `model`, as a table's column may be."""
-    parts: list[str] = vars(model).setdefault("_title", [])
-    parts += [*map(_format_value, words), *(f"{name}={_format_value(value)}" for name, value in values.items())]
+    """Label a step of generated code like `title`. A value may be named `model`, as a table's column may be."""
+    _record_part(model, words, values, is_generated=True)
+
+
+def _record_part(model: Any, words: Sequence[Any], values: Mapping[str, Any], *, is_generated: bool) -> None:
+    # Format now, because the rest of the step may modify a value.
+    formatted = {name: _format_value(value) for name, value in values.items()}
+    vars(model).setdefault("_title", []).append(TitlePart(tuple(map(_format_value, words)), formatted, is_generated))
+
+
+def recorded_title_parts(model: Any) -> tuple[TitlePart, ...]:
+    return tuple(vars(model).get("_title", ()))
+
+
+def join_title_parts(parts: Sequence[TitlePart]) -> str:
+    words: list[str] = []
+    for part in parts:
+        words += part.words
+        words += [f"{name}={value}" for name, value in part.values.items()]
+    # Collapse the repeats from a statement that does the same to several rows.
+    return " ".join(word for word, _ in groupby(words))
 
 
 def recorded_step_title(model: Any) -> str:
     """Return the label that the current step set with `title`, followed by its events, or "" if there is neither."""
-    parts = vars(model).get("_title", ())
-    # Collapse the repeats from a statement that does the same to several rows.
-    words = (word for index, word in enumerate(parts) if word not in parts[max(0, index - 1) : index])
     # Semicolons separate Python statements, so drop the last one.
-    label = " ".join(words).removesuffix(";")
+    label = join_title_parts(recorded_title_parts(model)).removesuffix(";")
     return "; ".join(filter(None, (label, *vars(model).get("_step_events", ()))))
 
 

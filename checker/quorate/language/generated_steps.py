@@ -21,7 +21,8 @@ Fingerprints ignore string statements, so the marker does not invalidate a store
 class TransactionMethod:
     """The base class of a method declared with `@transaction` or `@autocommit`. `body` is the method as written."""
 
-    body: FunctionType
+    def __init__(self, body: FunctionType) -> None:
+        self.body = body
 
 
 def transaction_of(model: Any, action: str) -> str | None:
@@ -78,7 +79,10 @@ def is_possible_step(label: str) -> bool:
 
 
 def removed_step_label(action: str) -> str:
-    """Return the name that reports use for an action that a model with transactions no longer has."""
+    """Return the name that reports use for an action that a model with transactions no longer has.
+
+    Only the action's name survives in a stored baseline, so this function has to parse it.
+    """
     verbs = "begin|step|turn|commit|select_for_update|select|insert|update|delete|advisory_lock"
     step = re.fullmatch(rf"(\w+?)_({verbs})\d*(_lost|_aborted|_reordered)?", action)
     return action if step is None else f"{step[2].replace('_', ' ').upper()} in {step[1]}"

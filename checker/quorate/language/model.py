@@ -23,7 +23,7 @@ from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declaration_hints import suggest_declaration
 from quorate.language.declarations import Declaration, Resolver, resolve_constant
 from quorate.language.diagram_variables import declared_diagram_variables
-from quorate.language.display_hints import recorded_step_title
+from quorate.language.display_hints import recorded_step_title, recorded_title_parts
 from quorate.language.enabled import bound_guard
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.lemma_uses import check_uses
@@ -636,6 +636,7 @@ class Model:
             sent=sent,
             title=recorded_step_title(working),
             sql=tuple(vars(working).get("_sql", ())),
+            title_parts=recorded_title_parts(working),
         )
 
     def arguments_data(self, action: Action, arguments: Mapping[str, Any]) -> dict[str, Any]:

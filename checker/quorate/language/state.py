@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.data.trace import Fault
+from quorate.language.display_hints import TitlePart
 from quorate.language.types import Compound, Type
 from quorate.language.types.versions import has_versions, is_unobservable_counter, rank_versions
 
@@ -104,6 +105,7 @@ class Transition:
 
     The outcome is exactly one of: the next `state`; `cut`, if the `within` at `span` pruned the step; or a `fault`.
     `sent` lists the messages sent, in order, `title` is the step's label, and `sql` holds its database statements.
+    `title_parts` are the calls that produced the title.
     """
 
     action: str
@@ -115,6 +117,7 @@ class Transition:
     sent: tuple[Any, ...] = field(default=(), compare=False)
     title: str = field(default="", compare=False)
     sql: tuple[tuple[str | None, tuple[Any, ...]], ...] = field(default=(), compare=False, repr=False)
+    title_parts: tuple[TitlePart, ...] = field(default=(), compare=False, repr=False)
 
 
 def value_to_data(value: Any) -> Any:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
@@ -37,6 +36,8 @@ from quorate.language.reserved_names import error_at, load_error
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_statements
+
+LABEL_PREFIXES = {"start": "start at ", "commit": "COMMIT of ", "lost commit": "lost COMMIT of ", "statement": ""}
 
 
 def build_database(model: type) -> None:
@@ -246,14 +247,9 @@ def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> di
     """Return the name that reports use for each step: its source line and method, numbered if they are ambiguous."""
     labels, counts = dict[str, str](), Counter[str]()
     for splitter, step in steps:
-        kind = re.match(r"begin|commit\d*_lost|commit|", step.name.removeprefix(f"{splitter.name}_"))
-        assert kind is not None
-        prefix = {"": "", "begin": "start at ", "commit": "COMMIT of "}.get(kind[0], "lost COMMIT of ")
-        if step.is_plan_dependent:
-            events = {"reordered": "row order", "deadlocked": "deadlock", "delayed": "delay"}
-            events |= {"aborted": "abort", "raced": "abort"}
-            event = events.get(step.name.rpartition("_")[2], "locking")
-            prefix = f"possible {event} at {prefix}"
+        prefix = LABEL_PREFIXES[step.role]
+        if step.server_choice is not None:
+            prefix = f"possible {step.server_choice} at {prefix}"
         label = f"{prefix}line {step.node.lineno} in {splitter.name}"
         counts[label] += 1
         labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"

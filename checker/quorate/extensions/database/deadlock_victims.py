@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from quorate.extensions.database.step_outcome import step_outcome
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 
@@ -19,12 +20,12 @@ def client_of(step: Transition) -> str:
 
 def is_waiting(step: Transition) -> bool:
     """Return True if the step's statement blocks."""
-    return "waits for" in step.title
+    return step_outcome(step).wait is not None
 
 
 def is_deadlock_victim(step: Transition) -> bool:
     """Return True if the step's statement fails because of a deadlock."""
-    return "→ deadlock" in step.title
+    return step_outcome(step).is_deadlock_victim
 
 
 def closes_cycle(steps: Sequence[Transition], index: int) -> bool:

@@ -299,7 +299,10 @@ class Transaction(_DatabaseDeclaration, TransactionMethod):
             raise DeclarationError("Q703", f"{body.__name__} needs a client argument", hint)
         if isolation is not None and not any(isolation in system.levels for system in (Postgres, MySQL, SQLite)):
             Postgres().level(isolation)
-        self.body, self.isolation, self.fair, self.is_atomic = body, isolation, fair, is_atomic
+        super().__init__(body)
+        self.isolation = isolation
+        self.fair = fair
+        self.is_atomic = is_atomic
         self.arguments = {name: as_declaration(kind) for name, kind in arguments.items()}
 
     def overridden_by(self, body: FunctionType) -> Transaction:

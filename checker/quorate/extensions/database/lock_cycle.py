@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
 from quorate.data.trace import StatePath, Trace
 from quorate.execution.expression_values import show_value
+from quorate.execution.state_estimation import find_step_between
+from quorate.extensions.database.step_outcome import LockWait, step_outcome
 from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
-
-WAIT_TITLE = re.compile(r"waits for \S+(?: on (?P<lock>(?P<table>\S+) id=(?P<row>\S+)|key=\S+))? ?(?P<detail>.*)")
-"""The end of a blocked statement's title, such as "waits for c1 on accounts id=2"."""
+from quorate.language.state import State
 
 
 def with_lock_cycle(trace: Trace, model: Model) -> Trace:
     """Return a trace that ends in a database deadlock, with its waits as reasons and the contested rows marked."""
-    views: list[Any] = [model.at(model.state_from_data(step.state)) for step in trace.steps]
-    last, steps = views[-1], list(trace.steps)
+    states = [model.state_from_data(step.state) for step in trace.steps]
+    views: list[Any] = [model.at(state) for state in states]
+    last = views[-1]
+    steps = list(trace.steps)
     deadlocked = [client for client in last._Client if last._is_deadlocked(client)]
     waits: list[tuple[int, str]] = []
     rows: list[StatePath] = []
@@ -28,19 +29,27 @@ def with_lock_cycle(trace: Trace, model: Model) -> Trace:
         blockers = {last._waits[client], *(last._also_waits[client] if "_also_waits" in model.variables else ())}
         holders = [other for other in deadlocked if other in blockers]
         names = " and ".join(_client_name(last, holder) for holder in holders)
-        wait = WAIT_TITLE.search(steps[start].title)
-        lock = f"the lock on {wait['lock']}" if wait and wait["lock"] else "a lock"
-        detail = f" {wait['detail']}" if wait and wait["detail"] else ""
+        wait = _wait_in_step(model, states[start - 1], states[start], steps[start].action)
+        lock = f"the lock on {wait.lock}" if wait.lock else "a lock"
+        detail = f" {wait.detail}" if wait.detail else ""
         text = f"{_client_name(last, client)} waits for {lock}{detail} (step {start}), held by {names}"
-        if wait and wait["table"] in model.variables:
-            rows.append((wait["table"], wait["row"]))
-            if locked := _locked_since(views, wait["table"], wait["row"], holders):
+        if wait.table in model.variables:
+            rows.append((wait.table, wait.row))
+            if locked := _locked_since(views, wait.table, wait.row, holders):
                 text += f" since step {locked}"
-                milestones = (*steps[locked].milestones, f"{names} locks {wait['lock']}")
+                milestones = (*steps[locked].milestones, f"{names} locks {wait.lock}")
                 steps[locked] = replace(steps[locked], milestones=tuple(dict.fromkeys(milestones)))
         waits.append((start, f"{text}."))
     reasons = (*(text for _, text in sorted(waits)), *explain_lock_cycle(last))
     return replace(trace, steps=tuple(steps), reasons=reasons, decided_by=tuple(dict.fromkeys(rows)))
+
+
+def _wait_in_step(model: Model, old: State, new: State, action: str | None) -> LockWait:
+    """Return the lock on which a step of a trace blocked, or an unnamed lock if the model no longer has that step."""
+    # A trace stores only the text of a title, so take the step again.
+    step = find_step_between(model, old, new, action)
+    wait = None if step is None else step_outcome(step).wait
+    return wait or LockWait()
 
 
 def _client_name(view: Any, client: Any) -> str:

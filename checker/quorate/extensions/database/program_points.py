@@ -13,6 +13,8 @@ from quorate.language.transform.continuations import Continuation
 
 IDLE = "idle"
 StepOperation = TableQuery | Literal["commit", "step", "turn"]
+ServerChoice = Literal["row order", "abort", "delay", "deadlock", "locking"]
+"""An event that only some query plans or timings cause."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -35,5 +37,11 @@ class TransactionStep:
     node: Any
     choices: Mapping[str, Declaration] = field(default_factory=dict)
     """Further parameters, which stand for choices of the server."""
-    is_plan_dependent: bool = False
-    """True for an event that only some query plans or timings cause. Such a step is never fair."""
+    server_choice: ServerChoice | None = None
+    """The event that the step stands for, if the server may or may not cause it."""
+    role: Literal["start", "commit", "lost commit", "statement"] = "statement"
+
+    @property
+    def is_plan_dependent(self) -> bool:
+        """True for an event that only some query plans or timings cause. Such a step is never fair."""
+        return self.server_choice is not None

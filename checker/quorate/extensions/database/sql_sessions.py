@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -14,17 +13,42 @@ from quorate.extensions.database.deadlock_victims import (
     client_of,
     closes_cycle,
     is_deadlock_victim,
-    is_waiting,
     let_victims_close_cycles,
 )
 from quorate.extensions.database.declarations import Database, DatabaseTable, MySQL, Postgres, SQLite
 from quorate.extensions.database.foreign_keys import ForeignKeys
+from quorate.extensions.database.program_points import ServerChoice
 from quorate.extensions.database.queries import ADVISORY_TABLE
 from quorate.extensions.database.sql import INNODB_SHARE_MODE, format_sql, quote_identifier, sql_literal
-from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
+from quorate.extensions.database.step_outcome import step_outcome
+from quorate.language.generated_steps import explain_lock_cycle, step_label
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import BoolType, IntType, NodeType, OptionType, Type
+
+CAVEATS: dict[ServerChoice, str] = {
+    "row order": (
+        "This execution depends on the order in which an UPDATE or DELETE visits its rows. That order depends on "
+        "the query plan and on earlier updates, so the server may choose another."
+    ),
+    "abort": (
+        "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
+        "query plans and on which rows share a page, so the script rolls back in place of the failing statement."
+    ),
+    "locking": (
+        "This execution depends on which rows and gaps InnoDB locks. That depends on the query plan and on when "
+        "deleted rows are purged, so the server may lock others."
+    ),
+    "delay": (
+        "This execution depends on a possible delay between the write of a row and its unique check. It needs "
+        "statements that run at the same moment, so the script may not reproduce it."
+    ),
+    "deadlock": (
+        "This execution depends on a possible deadlock. The server waits for the holders of a shared lock one at "
+        "a time, so it may detect the deadlock only after another holder ends."
+    ),
+}
+"""The warning in a script whose execution depends on each choice of the server."""
 
 
 @dataclass(frozen=True)
@@ -82,27 +106,8 @@ def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) ->
 
 def _caveats(model: Model, db: Database, steps: Sequence[Transition]) -> Iterator[str]:
     """Yield a sentence for each choice of the server on which the execution depends."""
-    titles = [step.title for step in steps if transaction_of(model, step.action)]
-    if any("(possible row order)" in title for title in titles):
-        yield (
-            "This execution depends on the order in which an UPDATE or DELETE visits its rows. That order depends on "
-            "the query plan and on earlier updates, so the server may choose another."
-        )
-    if any(re.search(r"\bpossible\b(?! row order| deadlock| delay)", title) for title in titles):
-        yield (
-            "This execution depends on a possible serialization failure. Whether the server raises it depends on its "
-            "query plans and on which rows share a page, so the script rolls back in place of the failing statement."
-        )
-    if any("(possible delay)" in title for title in titles):
-        yield (
-            "This execution depends on a possible delay between the write of a row and its unique check. It needs "
-            "statements that run at the same moment, so the script may not reproduce it."
-        )
-    if any("(possible deadlock)" in title for title in titles):
-        yield (
-            "This execution depends on a possible deadlock. The server waits for the holders of a shared lock one at "
-            "a time, so it may detect the deadlock only after another holder ends."
-        )
+    choices = {choice for step in steps for choice in step_outcome(step).choices}
+    yield from (caveat for choice, caveat in CAVEATS.items() if choice in choices)
     victims = [index for index, step in enumerate(steps) if is_deadlock_victim(step)]
     ends_in_deadlock = bool(steps) and steps[-1].state is not None and explain_lock_cycle(model.at(steps[-1].state))
     if not victims and not ends_in_deadlock:
@@ -186,19 +191,22 @@ def _session_lines(model: Model, steps: Sequence[Transition], session_setup: str
     waiting: dict[str, str | None] = {}
     for step in steps:
         client = client_of(step)
+        outcome = step_outcome(step)
+        # A choice of the server is marked before the result, so such a step needs its whole title.
+        note = step.title if outcome.choices else outcome.result
         statements = [(begin, format_sql(parts)) for begin, parts in step.sql]
         blocked = waiting.get(client)
         if client in waiting:
-            yield SessionLine(client, "", f"resumes: {_result_note(step.title)}".removesuffix(": "))
+            yield SessionLine(client, "", f"resumes: {note}".removesuffix(": "))
             statements = [pair for pair in statements if not pair[1].startswith("INSERT") and pair[1] != blocked]
-        elif re.match(r"COMMIT (?!is |\(possible)", step.title) and (None, "COMMIT") not in statements:
+        elif outcome.is_commit and (None, "COMMIT") not in statements:
             # The step of a COMMIT that waits or fails records only its consequences.
             statements.insert(0, (None, "COMMIT"))
         elif not statements:
             yield SessionLine(client, "", step.title or step_label(model, step.action))
         main_sql = None if client in waiting else next((sql for _, sql in statements if "SAVEPOINT" not in sql), None)
         waiting.pop(client, None)
-        if is_waiting(step):
+        if outcome.wait is not None:
             waiting[client] = main_sql or blocked
         for begin, sql in statements:
             if begin is not None and client not in in_transaction:
@@ -210,12 +218,4 @@ def _session_lines(model: Model, steps: Sequence[Transition], session_setup: str
             if sql in ("COMMIT", "ROLLBACK"):
                 in_transaction.discard(client)
             is_main = sql is main_sql
-            yield SessionLine(client, sql, _result_note(step.title) if is_main else "", is_main and client in waiting)
-
-
-def _result_note(title: str) -> str:
-    """Extract the statement's result, or the lock that it waits for, from a step's title."""
-    if "(possible" in title:
-        return title
-    start = min((title.find(mark) for mark in ("→", "waits for") if mark in title), default=len(title))
-    return title[start:].removeprefix("→ ")
+            yield SessionLine(client, sql, note if is_main else "", is_main and client in waiting)

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import ast
-from typing import Any
+from typing import Any, Literal
 
 from quorate.extensions.database import serializable_templates, shared_locks
 from quorate.extensions.database.frontend.live_locals import LocalPromoted
@@ -91,7 +91,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
         body = splitter.emit(f"require_(self._doing[W] == self._Place.{IDLE})", splitter.tree)
         body += splitter.emit(f'title_(self, "{splitter.name}")', splitter.tree)
         body += [*prologue, *splitter.lower_rest(block, has_queried=False)]
-        steps.append(TransactionStep(f"{splitter.name}_begin", splitter.extra_args, body, splitter.tree))
+        steps.append(TransactionStep(f"{splitter.name}_begin", splitter.extra_args, body, splitter.tree, role="start"))
     else:
         point = splitter.point_before(block, query, first)
         splitter.first_query = first
@@ -161,7 +161,9 @@ def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[Transa
         if splitter.locks.has_session_locks:
             body += splitter.emit("self._end_session(W)", point.node)
         failure = splitter.emit_failure(point.block.outer, "lost", point.node)
-        steps.append(TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node))
+        steps.append(
+            TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node, role="lost commit")
+        )
     return steps
 
 
@@ -185,7 +187,7 @@ def _possible_aborts(splitter: TransactionSplitter, point: ProgramPoint) -> list
     else:
         return []
     body = splitter.emit(f"require_({' or '.join(causes)})", point.node) + abort
-    return [TransactionStep(f"{point.label}_aborted", (), body, point.node, is_plan_dependent=True)]
+    return [TransactionStep(f"{point.label}_aborted", (), body, point.node, server_choice="abort", role=_role(point))]
 
 
 def _possible_deadlocks(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
@@ -201,7 +203,13 @@ def _possible_deadlocks(splitter: TransactionSplitter, point: ProgramPoint) -> l
     body = _scope(splitter, point).statements(shared_locks.require_may_deadlock, LABEL=point.label)
     body += splitter.emit(f'title_(self, "{verb} (possible deadlock)")', point.node)
     body += splitter.emit_failure(point.block, "deadlock", point.node)
-    return [TransactionStep(f"{point.label}_deadlocked", (), body, point.node, is_plan_dependent=True)]
+    return [
+        TransactionStep(f"{point.label}_deadlocked", (), body, point.node, server_choice="deadlock", role=_role(point))
+    ]
+
+
+def _role(point: ProgramPoint) -> Literal["commit", "statement"]:
+    return "commit" if point.op == "commit" else "statement"
 
 
 def _scope(splitter: TransactionSplitter, point: ProgramPoint) -> TemplateScope:
@@ -243,7 +251,7 @@ def _normal_steps(splitter: TransactionSplitter, point: ProgramPoint) -> list[Tr
         return _make_writer(splitter, point).build_steps(None, has_predecessor=True)
     guard = splitter.emit(_pc_guard(point), point.node)
     if point.op == "commit" and _defers_checks(splitter):
-        return [TransactionStep(point.label, (), _checked_commit(splitter, point), point.node)]
+        return [TransactionStep(point.label, (), _checked_commit(splitter, point), point.node, role="commit")]
     if point.op == "commit":
         assert point.block.outer is not None
         scope = _scope(splitter, point)
@@ -252,7 +260,7 @@ def _normal_steps(splitter: TransactionSplitter, point: ProgramPoint) -> list[Tr
             failure = splitter.emit_failure(point.block, "serialize", point.node)
             body = scope.statements(serializable_templates.commit_or_abort, SERIALIZE=failure, DONE=body)
         guard += splitter.emit('title_(self, "COMMIT")', point.node)
-        return [TransactionStep(point.label, (), [*guard, *body], point.node)]
+        return [TransactionStep(point.label, (), [*guard, *body], point.node, role="commit")]
     if point.op == "turn":
         guard += splitter.emit('title_(self, "next turn")', point.node)
     return [

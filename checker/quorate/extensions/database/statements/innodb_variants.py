@@ -14,7 +14,7 @@ from typing import Any
 
 from quorate.extensions.database.conditions import conjoin
 from quorate.extensions.database.innodb_indexes import IndexPlan
-from quorate.extensions.database.program_points import IDLE, TransactionStep
+from quorate.extensions.database.program_points import IDLE, ServerChoice, TransactionStep
 from quorate.extensions.database.statements import innodb_templates, templates
 from quorate.extensions.database.statements.innodb import InnodbWriter
 from quorate.extensions.database.statements.row_locks import NEXT_ROW
@@ -31,10 +31,12 @@ class InnodbStepsWriter(InnodbWriter):
         for variant in self.variants():
             step = variant.build_steps(prologue, has_predecessor=has_predecessor)[0]
             name, body = f"{step.name}_{variant.suffix}", variant.precondition() + step.body
-            steps.append(replace(step, name=name, body=body, choices=variant.choices(), is_plan_dependent=True))
+            steps.append(
+                replace(step, name=name, body=body, choices=variant.choices(), server_choice=variant.server_choice)
+            )
         if self.can_wait:
             wake = self.fill(innodb_templates.end_possible_wait)
-            steps.append(TransactionStep(f"{self.point.label}_woken", (), wake, self.node, is_plan_dependent=True))
+            steps.append(TransactionStep(f"{self.point.label}_woken", (), wake, self.node, server_choice="locking"))
         return steps
 
     def variants(self) -> list[_Variant]:
@@ -59,6 +61,7 @@ class _Variant(InnodbWriter):
     """A copy of a statement's generator that deviates from the ordinary step."""
 
     suffix: str
+    server_choice: ServerChoice = "locking"
     gap_extent = "value"
 
     def __init__(self, ordinary: InnodbWriter) -> None:
@@ -193,6 +196,7 @@ class _ReorderedScan(_Variant):
     """A visit of one matching row ahead of those with lower ids. The statement resumes later with the other rows."""
 
     suffix = "reordered"
+    server_choice = "row order"
 
     def __init__(self, ordinary: InnodbWriter) -> None:
         super().__init__(ordinary)

@@ -56,17 +56,17 @@ class StatementWriter(InsertWriter):
             guard = self.emit(*guards, "require_(self._waits[W] is None)", **values)
             statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
             name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
-            steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
+            steps.append(TransactionStep(name, arguments, statements, self.node, choices, server_choice="row order"))
         if self.can_pause():
             guard = self.emit(*guards, "require_(self._waits[W] is None)")
             statements = copy.deepcopy([*guard, *title, *setup, *_PausingWriter(splitter, self.point).body()])
             choices = {NEXT_ROW: self.table.id} if self.has_unordered_rows() else {}
             name = f"{label}_delayed"
-            steps.append(TransactionStep(name, arguments, statements, self.node, choices, is_plan_dependent=True))
+            steps.append(TransactionStep(name, arguments, statements, self.node, choices, server_choice="delay"))
         if prologue is not None and not self.needs_write_lock and (races := self.race_condition()):
             guard = self.emit(f"require_({pc_tests[0]} and {races})")
             statements = copy.deepcopy([*guard, *prologue, *self.emit_possible_abort()])
-            steps.append(TransactionStep(f"{label}_raced", arguments, statements, self.node, is_plan_dependent=True))
+            steps.append(TransactionStep(f"{label}_raced", arguments, statements, self.node, server_choice="abort"))
         return steps
 
     def can_pause(self) -> bool:
