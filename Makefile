@@ -43,7 +43,7 @@ help:
 	@echo "make test-browser test the WebAssembly engine and the playground"
 	@echo "make coverage    both tiers, with a line coverage report, also as HTML in build/coverage"
 	@echo "make lock        update the pinned versions in $(LOCK)"
-	@echo "make lint        ruff and mypy"
+	@echo "make lint        ruff's linter and formatter, and mypy"
 	@echo "make docs        generate docs/reference/errors.md from the diagnostics catalog"
 	@echo "make site        build the documentation into build/site"
 	@echo "make playground  build the browser playground into build/playground"
@@ -97,6 +97,7 @@ lock: $(DEV)
 
 lint: $(DEV)
 	$(BIN)/ruff check .
+	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 
 docs: $(RUNTIME)

@@ -1,4 +1,4 @@
-"""Import layering: models → invariants → checker, reports → checker, and confinement of heavy libraries."""
+"""Import layering: models → invariants → checker, reports → checker, extensions → core, confined libraries."""
 
 import ast
 import functools
@@ -13,6 +13,8 @@ from importlib.metadata import packages_distributions
 from pathlib import Path
 
 import pytest
+
+import quorate
 
 # Each source root holds one package.
 ROOTS = {
@@ -33,10 +35,26 @@ PACKAGES = (
     "models use invariants and the checker; invariants and reports use the checker; the checker uses none of them"
 )
 
-# The layers of each package. A folder may import earlier layers, but not other folders of its own layer.
+EXTENSIONS = ["database", "conformance", "logs", "probabilistic", "repair", "receipt", "agents", "playground"]
+# The layers of a package. A folder may import earlier layers, but not other folders of its own layer. Modules that are
+# not listed form the last layer.
 FLOORS = {
-    "quorate": ["data", "host", "language", "compiler", "codegen, smt, execution", "search", "analyses"],
-    "quorate_reports": ["text", "diagrams, formats", "html, cli", "commands", "agents"],
+    "quorate": [
+        *("data", "extension_table", "host", "language", "compiler", "codegen, smt, execution", "search", "analyses"),
+        "extensions",
+    ],
+    "quorate.analyses": [
+        *("corrections", "simulate", "suite", "diff", "reduce", "disk_search", "prove", "check", "hunt", "show"),
+        "mutation",
+    ],
+    "quorate_reports": ["extension_table", "text", "diagrams, formats", "html, cli", "commands", "extensions"],
+}
+CORE_RULE = "the core reaches an extension only through `extension_table`"
+# The only core files that may name a module of an extension. The first lists the public names.
+TABLES = {
+    "checker/quorate/__init__.py",
+    "checker/quorate/extension_table.py",
+    "reports/quorate_reports/extension_table.py",
 }
 
 # The only packages that may import each library, so that other code neither loads nor requires it.
@@ -56,6 +74,8 @@ class Import:
     importer: str
     imported: str
     place: str
+    runs: bool
+    """False for an import that only type checkers read, and for a call of `import_module`."""
 
 
 def imported_names(node: ast.AST, importer_package: str) -> list[str]:
@@ -76,12 +96,26 @@ def imported_names(node: ast.AST, importer_package: str) -> list[str]:
     return []
 
 
+def statements(node: ast.AST) -> Iterator[ast.AST]:
+    """Yield a node and every statement nested in it."""
+    yield node
+    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for child in getattr(node, field, ()):
+            yield from statements(child)
+
+
+def is_type_checking(test: ast.expr) -> bool:
+    return "TYPE_CHECKING" in (getattr(test, "id", None), getattr(test, "attr", None))
+
+
 @functools.cache
 def imports_of(text: bytes, importer_package: str) -> list[tuple[str, int, bool]]:
     """Return (dotted name, line, is a statement outside TYPE_CHECKING) for each import in a module."""
-    nodes = list(ast.walk(ast.parse(text)))
-    guards = [node for node in nodes if isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)]
-    guarded = {id(inner) for guard in guards for inner in ast.walk(guard)}
+    tree = ast.parse(text)
+    # Most nodes are expressions, which matter only if one may be an import call.
+    nodes = list(ast.walk(tree) if b"import_module" in text or b"__import__" in text else statements(tree))
+    guards = [node for node in nodes if isinstance(node, ast.If) and is_type_checking(node.test)]
+    guarded = {id(inner) for guard in guards for child in guard.body for inner in ast.walk(child)}
     return [
         (name, node.lineno, isinstance(node, ast.Import | ast.ImportFrom) and id(node) not in guarded)
         for node in nodes
@@ -101,37 +135,68 @@ def all_imports(repository: Path) -> Iterator[Import]:
             is_package = parts[-1] == "__init__"
             importer = ".".join(parts[:-1] if is_package else parts)
             importer_package = importer if is_package else ".".join(parts[:-1])
-            for name, line, _ in imports_of(path.read_bytes(), importer_package):
-                yield Import(importer, name, f"{path.relative_to(repository)}:{line}")
+            for name, line, runs in imports_of(path.read_bytes(), importer_package):
+                yield Import(importer, name, f"{path.relative_to(repository)}:{line}", runs)
 
 
 def within(module: str, package: str) -> bool:
     return module == package or module.startswith(f"{package}.")
 
 
-def broken_rule(importer: str, imported: str) -> str | None:
+def extension_of(name: str) -> str | None:
+    """Return the extension that defines a module or a public name, "" for the folder of all, or None for the core."""
+    package, _, rest = name.partition(".")
+    if package == "quorate" and rest in quorate._lazy_exports():
+        return extension_of(quorate._lazy_exports()[rest][0])
+    folder, extension, *_ = f"{rest}.".split(".")
+    return extension if package in ("quorate", "quorate_reports") and folder == "extensions" else None
+
+
+def broken_rule(item: Import) -> str | None:
     """Describe the rule that an import breaks, or return None."""
-    ours, theirs = importer.split("."), imported.split(".")
-    if theirs[0] in CONFINED:
-        homes = CONFINED[theirs[0]]
-        return (
-            None if any(within(importer, home) for home in homes) else f"only {', '.join(homes)} may import {theirs[0]}"
-        )
-    if theirs[0] not in ROOTS.values():
+    ours = item.importer.partition(".")[0]
+    theirs = item.imported.partition(".")[0]
+    if theirs in CONFINED:
+        homes = CONFINED[theirs]
+        is_home = any(within(item.importer, home) for home in homes)
+        return None if is_home else f"only {', '.join(homes)} may import {theirs}"
+    if theirs not in ROOTS.values():
         return None
-    if theirs[0] != ours[0]:
-        return None if theirs[0] in MAY_IMPORT[ours[0]] else PACKAGES
-    floors = FLOORS.get(ours[0], [])
-    height = {folder: number for number, floor in enumerate(floors) for folder in floor.split(", ")}
-    importer_layer, imported_layer = (height.get(".".join(name[1:2]), len(floors)) for name in (ours, theirs))
-    if importer_layer > imported_layer or ours[1:2] == theirs[1:2] or importer_layer == imported_layer == len(floors):
+    if theirs != ours and theirs not in MAY_IMPORT[ours]:
+        return PACKAGES
+    return broken_boundary(item) or broken_layers(item)
+
+
+def broken_boundary(item: Import) -> str | None:
+    ours = extension_of(item.importer)
+    theirs = extension_of(item.imported)
+    # Shipped models are users of Quorate, so they may use the public names of extensions.
+    if theirs is None or not item.importer.startswith(("quorate.", "quorate_reports.")):
+        is_eager_export = theirs is not None and item.importer in ("quorate", "quorate_reports") and item.runs
+        return CORE_RULE if is_eager_export else None
+    if ours is None:
+        return CORE_RULE
+    if ours == theirs or (ours in EXTENSIONS and theirs in EXTENSIONS[: EXTENSIONS.index(ours)]):
         return None
-    return f"in {ours[0]} a folder imports only what stands before it: {'; '.join(floors)}"
+    return f"an extension imports only those before it: {', '.join(EXTENSIONS)}"
+
+
+def broken_layers(item: Import) -> str | None:
+    for package, floors in FLOORS.items():
+        if not (within(item.importer, package) and within(item.imported, package)):
+            continue
+        height = {folder: number for number, floor in enumerate(floors) for folder in floor.split(", ")}
+        ours, theirs = (f"{name}.".removeprefix(f"{package}.").split(".")[0] for name in (item.importer, item.imported))
+        our_layer = height.get(ours, len(floors))
+        their_layer = height.get(theirs, len(floors))
+        if not (our_layer > their_layer or ours == theirs or our_layer == their_layer == len(floors)):
+            return f"in {package} a folder imports only those before it: {'; '.join(floors)}"
+    return None
 
 
 def violations(repository: Path) -> list[str]:
     """Return a `place: importer imports imported: rule` line for each import that breaks a rule."""
-    imports = [(item, broken_rule(item.importer, item.imported)) for item in all_imports(repository)]
+    imports = [(item, broken_rule(item)) for item in all_imports(repository)]
     return [f"{item.place}: {item.importer} imports {item.imported}: {rule}" for item, rule in imports if rule]
 
 
@@ -185,9 +250,21 @@ def undeclared(repository: Path) -> set[str]:
     return {name for name in third_party if not declared & {canonical(p) for p in providers.get(name, [name])}}
 
 
-@pytest.mark.slow
 def test_imports_respect_layering(repository):
     assert violations(repository) == []
+
+
+def test_only_the_tables_name_modules_of_extensions(repository):
+    """A module path in a string is an import that the other tests cannot see."""
+    core = [path for root in ("checker", "reports") for path in (repository / root).rglob("*.py")]
+    sources = {path.relative_to(repository): path.read_bytes() for path in core}
+    mention = re.compile(rb"""["'.]extensions\.\w""")
+    naming = {
+        path.as_posix()
+        for path, text in sources.items()
+        if path.parts[2] != "extensions" and b"extensions." in text and mention.search(text)
+    }
+    assert naming == TABLES
 
 
 def between_folders(imports: dict[str, set[str]], package: str) -> dict[str, set[str]]:
@@ -201,7 +278,6 @@ def between_folders(imports: dict[str, set[str]], package: str) -> dict[str, set
     return graph
 
 
-@pytest.mark.slow
 def test_no_import_cycles(repository):
     """A module in an import cycle cannot be understood in isolation."""
     imports = modules_imported(repository, for_types=True)
@@ -213,11 +289,33 @@ def test_no_import_cycles(repository):
     } == {}
 
 
+def subpackages(repository: Path, package: str) -> set[str]:
+    root = next(root for root, name in ROOTS.items() if within(package, name))
+    return {path.parent.name for path in (repository / root).joinpath(*package.split(".")).glob("*/__init__.py")}
+
+
+def layered_names(package: str) -> list[str]:
+    return [folder for floor in FLOORS[package] for folder in floor.split(", ")]
+
+
 def test_every_folder_is_assigned_a_layer(repository):
-    for root, package in ROOTS.items():
-        if package in FLOORS:
-            folders = {path.parent.name for path in (repository / root / package).glob("*/__init__.py")}
-            assert folders == {folder for floor in FLOORS[package] for folder in floor.split(", ")}
+    for package in FLOORS:
+        assert subpackages(repository, package) == set(layered_names(package)) - {"extension_table", "corrections"}
+    extensions = subpackages(repository, "quorate.extensions") | subpackages(repository, "quorate_reports.extensions")
+    assert extensions == set(EXTENSIONS)
+
+
+def test_the_architecture_page_lists_the_enforced_order(repository):
+    section = (repository / "docs/architecture.md").read_text(encoding="utf-8").partition("\n## Packages\n")[2]
+    listed = re.findall(r"^ +(\w+)(?:/|\.py)", section.partition("\n## ")[0], re.MULTILINE)
+    *core, extensions = layered_names("quorate")
+    assert listed == [
+        *core,
+        *layered_names("quorate.analyses"),
+        extensions,
+        *EXTENSIONS,
+        *layered_names("quorate_reports"),
+    ]
 
 
 def test_analysis_and_command_folders_have_matching_names(repository):
@@ -298,6 +396,16 @@ def plant(tree: Path, path: str, text: str) -> None:
         ("checker/quorate/data/bad.py", "if TYPE_CHECKING:\n    from quorate.language.model import Model"),
         ("checker/quorate/compiler/bad.py", "import quorate"),
         ("reports/quorate_reports/text/bad.py", "from quorate_reports.renderer import draw"),
+        ("checker/quorate/search/bad.py", "from quorate.extensions.database.build import build_database"),
+        ("checker/quorate/search/bad.py", "try:\n    pass\nexcept OSError:\n    from quorate import extensions"),
+        ("checker/quorate/bad.py", "if TYPE_CHECKING:\n    from quorate.extensions.repair.results import Mend"),
+        ("checker/quorate/__init__.py", "from quorate.extensions.repair.repair import mend"),
+        ("checker/quorate/__init__.py", "if TYPE_CHECKING:\n    pass\nelse:\n    import quorate.extensions.logs"),
+        ("reports/quorate_reports/bad.py", "from quorate_reports.extensions.repair import text"),
+        ("reports/quorate_reports/commands/bad.py", "from quorate.extensions.repair.repair import mend"),
+        ("reports/quorate_reports/commands/bad.py", "from quorate import mend"),
+        ("checker/quorate/extensions/database/bad.py", "from quorate.extensions.repair import edits"),
+        ("checker/quorate/analyses/prove/bad.py", "from quorate.analyses.check.check import check"),
     ],
 )
 def test_a_planted_violation_is_caught(tree, path, text):
@@ -319,6 +427,9 @@ def test_a_planted_violation_is_caught(tree, path, text):
         ("checker/quorate/search/__init__.py", "import numba"),
         ("checker/quorate/search/good.py", "from . import store\nfrom .store import Store"),
         ("checker/quorate/good.py", "import quorate_models_of_someone_else"),
+        ("checker/quorate/__init__.py", "if TYPE_CHECKING:\n    from quorate.extensions.repair.repair import mend"),
+        ("checker/quorate/extensions/repair/good.py", "from quorate.extensions.database import build"),
+        ("models/quorate_models/good.py", "from quorate import transaction"),
     ],
 )
 def test_allowed_import_is_not_reported(tree, path, text):
