@@ -23,7 +23,7 @@ from quorate.execution.rerun_outcome import Rerun
 from quorate.extensions.logs.log_check import LogResult
 from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate.extensions.repair.results import MendResult
-from quorate_reports.cli.command_table import COMMAND_GROUPS, COMMANDS
+from quorate_reports.cli.command_table import COMMAND_GROUPS
 from quorate_reports.cli.help import write_command_help
 from quorate_reports.text.console import TextPage
 
@@ -43,26 +43,26 @@ def _dataclasses(module: ModuleType) -> list[Any]:
 
 
 SECTIONS = {
-    "Model checking": _exports("check simulate bounded_check with_faults linearizable how_likely"),
+    "Model checking": _exports("check simulate bounded_check with_faults linearizable"),
     "Proofs": _exports("prove find_lemmas"),
-    "Debugging and repair": _exports(
-        "why explain_property rerun state_graph compare mend layout_report title milestone"
-    ),
-    "Testing code": _exports(
-        "Adapter covers stateful judged check_log schedules step during pause Machine NotAsTheModel NeverEnds"
-    ),
-    "Databases": _exports(
-        "Postgres MySQL MariaDB SQLite table transaction autocommit F "
-        "DatabaseError IntegrityError OperationalError DoesNotExist MultipleObjectsReturned"
-    ),
+    "Debugging": _exports("why explain_property rerun state_graph compare layout_report title milestone"),
     "Exceptions": _exports("QuorateError LoadError ParameterError UsageError NothingCheckedError InternalError"),
     "Results of checks and proofs": [*_dataclasses(results), quorate.LemmaSearch],
     "Verdicts": _dataclasses(verdict),
     "Traces": _dataclasses(trace),
-    "Other results": [
-        *(ChanceResult, Answer, Estimate),
-        *(Attempt, Reason, Rerun, StateGraph, Difference, MendResult, LayoutReport, LogResult),
+    "Other results": [Attempt, Reason, Rerun, StateGraph, Difference, LayoutReport],
+    "Extension: testing code": [
+        *_exports(
+            "Adapter covers stateful judged check_log schedules step during pause Machine NotAsTheModel NeverEnds"
+        ),
+        LogResult,
     ],
+    "Extension: databases": _exports(
+        "Postgres MySQL MariaDB SQLite table transaction autocommit F "
+        "DatabaseError IntegrityError OperationalError DoesNotExist MultipleObjectsReturned"
+    ),
+    "Extension: probabilities": [quorate.how_likely, ChanceResult, Answer, Estimate],
+    "Extension: repair (experimental)": [quorate.mend, MendResult],
 }
 """The functions and classes of the Python reference, by heading."""
 INTERNAL_METHODS = {"Machine.restarts", "Machine.when_it_crashes"}
@@ -70,12 +70,14 @@ INTERNAL_METHODS = {"Machine.restarts", "Machine.when_it_crashes"}
 
 
 def commands() -> str:
-    """Return the help text of every command."""
+    """Return the help text of every command, under the headings of `quorate --help`."""
     parts = []
-    for name in (name for named in COMMAND_GROUPS.values() for name in named):
-        page = TextPage.in_memory(88)
-        write_command_help(page, name, COMMANDS[name])
-        parts.append(f"\n## {name}\n\n```text\n{page.text().strip()}\n```\n")
+    for heading, group in COMMAND_GROUPS.items():
+        parts.append(f"\n## {heading}\n")
+        for name, command in group.items():
+            page = TextPage.in_memory(88)
+            write_command_help(page, name, command)
+            parts.append(f"\n### {name}\n\n```text\n{page.text().strip()}\n```\n")
     return "".join(parts)
 
 
