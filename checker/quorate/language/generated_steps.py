@@ -43,18 +43,10 @@ def step_label(model: Any, action: str) -> str:
 
 def variable_label(model: Any, name: str) -> str:
     """Return a variable's name for reports, which describes a variable that the database generated."""
-    methods = {transaction_of(model, action) for action in step_labels(model)}
-    if not methods or not name.startswith("_"):
+    if not step_labels(model) or not name.startswith("_"):
         return name
-    if name == "_doing":
-        return "the position in each transaction"
-    owner = max((method for method in methods if method and name.startswith(f"_{method}_")), key=len, default=None)
-    if owner is not None:
-        local = name.removeprefix(f"_{owner}_")
-        if temporary := re.fullmatch(r"(answer|argument)(\d+)_", local):
-            local = f"query {'result' if temporary[1] == 'answer' else 'argument'} {temporary[2]}"
-        return f"{local.strip('_').replace('_is_deleted', ' is deleted')} in {owner}"
-    return f"server state ({name.replace('_', ' ').strip()})"
+    labels: dict[str, str] = model._variable_labels
+    return labels.get(name) or f"server state ({name.replace('_', ' ').strip()})"
 
 
 def declared_variables(model: Any) -> list[str]:
@@ -66,11 +58,8 @@ def type_label(model: Any, text: str) -> str:
     """Return a text with words in place of the names of the types that the database generated."""
     if not step_labels(model):
         return text
-    words = {"seen_row": "row", "kept": "saved change", "asked": "lock request"}
-    tables = "|".join(name for name in model.variables if hasattr(type(model), f"_{name}_seen_row"))
-    generated = rf"\b_({tables})_(seen_row|row|change|version|kept|asked)\b"
-    text = re.sub(generated, lambda name: f"{name[1]} {words.get(name[2], name[2])}", text)
-    return re.sub(r"\b_(Place|Client)\b", lambda name: "position" if name[1] == "Place" else "client", text)
+    labels: dict[str, str] = model._type_labels
+    return re.sub(r"\w+", lambda word: labels.get(word[0], word[0]), text)
 
 
 def is_possible_step(label: str) -> bool:

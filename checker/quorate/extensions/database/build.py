@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import ast
 import contextlib
-from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, Diagnostic
-from quorate.extensions.database import serializable
+from quorate.extensions.database import labels, serializable
 from quorate.extensions.database.clients import DatabaseClients
 from quorate.extensions.database.declarations import Database, DatabaseTable, Postgres, Transaction
 from quorate.extensions.database.foreign_keys import ForeignKeys
@@ -36,8 +35,6 @@ from quorate.language.reserved_names import error_at, load_error
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_statements
-
-LABEL_PREFIXES = {"start": "start at ", "commit": "COMMIT of ", "lost commit": "lost COMMIT of ", "statement": ""}
 
 
 def build_database(model: type) -> None:
@@ -177,7 +174,9 @@ class _DatabaseBuilder:
             declare(self.model, helper.name, compile_function(helper, self.first_method, STEP_GLOBALS))
         for splitter, step in steps:
             self._add_action(splitter, step)
-        declare(self.model, "_step_labels", _step_labels(steps))
+        declare(self.model, "_step_labels", labels.label_steps(steps))
+        declare(self.model, "_variable_labels", labels.label_variables(splitters))
+        declare(self.model, "_type_labels", labels.label_types(self.schema.tables))
         inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
         declare(self.model, "_inlined", InlinedAttributes(inlined))
         declare(self.model, "_plan_dependent_steps", {step.name for _, step in steps if step.is_plan_dependent})
@@ -241,19 +240,6 @@ def _serializable_queries(splitters: list[TransactionSplitter]) -> list[TableQue
         point for splitter in splitters if splitter.isolation.is_serializable for point in splitter.points.values()
     )
     return [point.op for point in points if isinstance(point.op, TableQuery)]
-
-
-def _step_labels(steps: list[tuple[TransactionSplitter, TransactionStep]]) -> dict[str, str]:
-    """Return the name that reports use for each step: its source line and method, numbered if they are ambiguous."""
-    labels, counts = dict[str, str](), Counter[str]()
-    for splitter, step in steps:
-        prefix = LABEL_PREFIXES[step.role]
-        if step.server_choice is not None:
-            prefix = f"possible {step.server_choice} at {prefix}"
-        label = f"{prefix}line {step.node.lineno} in {splitter.name}"
-        counts[label] += 1
-        labels[step.name] = label if counts[label] == 1 else f"{label} (step {counts[label]})"
-    return labels
 
 
 def _compile_method(
