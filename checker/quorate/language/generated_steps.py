@@ -18,7 +18,7 @@ the exception class and the cause follow, separated by spaces. The marker is als
 Fingerprints ignore string statements, so the marker does not invalidate a stored search."""
 
 
-class TransactionMethod:
+class DeclaredTransaction:
     """The base class of a method declared with `@transaction` or `@autocommit`. `body` is the method as written."""
 
     def __init__(self, body: FunctionType) -> None:

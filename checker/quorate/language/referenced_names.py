@@ -5,7 +5,7 @@ from __future__ import annotations
 from types import FunctionType
 
 from quorate.language.actions import ActionDeclaration
-from quorate.language.generated_steps import TransactionMethod
+from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.model import Model
 from quorate.language.source.parse_cache import referenced_names
 
@@ -16,7 +16,7 @@ def names_used_by_actions(model: type[Model]) -> set[str]:
         name
         for owner in model.__mro__
         for name in vars(owner)
-        if isinstance(model.lookup(name), ActionDeclaration) or isinstance(vars(owner)[name], TransactionMethod)
+        if isinstance(model.lookup(name), ActionDeclaration) or isinstance(vars(owner)[name], DeclaredTransaction)
     ]
     used: set[str] = set()
     while pending:
@@ -26,7 +26,7 @@ def names_used_by_actions(model: type[Model]) -> set[str]:
         used.add(name)
         for owner in model.__mro__:
             function = vars(owner).get(name)
-            body = function.body if isinstance(function, ActionDeclaration | TransactionMethod) else function
+            body = function.body if isinstance(function, ActionDeclaration | DeclaredTransaction) else function
             if isinstance(body, FunctionType) and owner is not Model:
                 pending += referenced_names(body.__code__)
     return used

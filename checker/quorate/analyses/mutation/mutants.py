@@ -24,7 +24,7 @@ from quorate.analyses.mutation.operators import (
 from quorate.compiler.source import SourceCache
 from quorate.extension_table import DATABASE_MUTANTS, load_hook
 from quorate.language.actions import ActionDeclaration
-from quorate.language.generated_steps import TransactionMethod
+from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.history.erasure import history_lines
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -82,7 +82,7 @@ def _is_action_or_helper(model: type[Model], owner: type, name: str) -> bool:
     if isinstance(declared, ActionDeclaration):
         return True
     members = [vars(base)[name] for base in model.__mro__[: model.__mro__.index(owner) + 1] if name in vars(base)]
-    *overrides, own = (member.body if isinstance(member, TransactionMethod) else member for member in members)
+    *overrides, own = (member.body if isinstance(member, DeclaredTransaction) else member for member in members)
     return all(override is own or _calls_overridden(override, name) for override in overrides)
 
 

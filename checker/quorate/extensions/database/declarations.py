@@ -22,7 +22,7 @@ from quorate.language.declarations import (
     Resolver,
     as_declaration,
 )
-from quorate.language.generated_steps import TransactionMethod
+from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.params import Expression, NodeCount
 from quorate.language.types import Type
 
@@ -288,7 +288,7 @@ def table(
     return cast("Table", declared)
 
 
-class Transaction(_DatabaseDeclaration, TransactionMethod):
+class Transaction(_DatabaseDeclaration, DeclaredTransaction):
     """A method declared with `@transaction` (`is_atomic`) or `@autocommit`, to be split at its SQL statements."""
 
     def __init__(

@@ -24,7 +24,7 @@ class Owners(Model):
     def has_an_owner(self):
         return self.members.filter(is_owner=True).exists()
 """
-# The counter wraps around forever, so a guard that stops it leaves no enabled step.
+# Some step is always enabled, but a guard that stops the counter at 2 leaves none.
 COUNTER = """\
 from quorate import Int, Model, action, invariant, require
 
@@ -34,7 +34,13 @@ class Counter(Model):
 
     @action
     def step(self):
-        self.x = (self.x + 1) % 4
+        require(self.x < 3)
+        self.x += 1
+
+    @action
+    def reset(self):
+        require(self.x % 2 == 1)
+        self.x = 0
 
     @invariant
     def small(self):
