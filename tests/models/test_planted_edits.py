@@ -124,9 +124,7 @@ EDITS = [
         "a promise is raised by max",
         "paxos",
         "paxos.py",
-        {
-            "self.promised[a] = m.bal\n        self.vote": "self.promised[a] = max(self.promised[a], m.bal)\n        self.vote"
-        },
+        {"= m.bal\n        self.vote": "= max(self.promised[a], m.bal)\n        self.vote"},
         same_behavior=True,
     ),
     harmless(

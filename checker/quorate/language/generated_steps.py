@@ -1,11 +1,12 @@
 """The view that searches and reports have of the steps generated for a database model's transactions.
 
-This module does not import the database package, which most models never load.
+The database extension stores what the core needs as attributes of the model class, and this module reads them.
 """
 
 from __future__ import annotations
 
 import re
+from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import join_names
@@ -15,6 +16,13 @@ UNCAUGHT = "uncaught "
 """The prefix of the string statement that marks the point at which an error leaves a transaction method. The method,
 the exception class and the cause follow, separated by spaces. The marker is also the kind of its coverage site.
 Fingerprints ignore string statements, so the marker does not invalidate a stored search."""
+
+
+class DeclaredTransaction:
+    """The base class of a method declared with `@transaction` or `@autocommit`. `body` is the method as written."""
+
+    def __init__(self, body: FunctionType) -> None:
+        self.body = body
 
 
 def transaction_of(model: Any, action: str) -> str | None:
@@ -35,18 +43,10 @@ def step_label(model: Any, action: str) -> str:
 
 def variable_label(model: Any, name: str) -> str:
     """Return a variable's name for reports, which describes a variable that the database generated."""
-    methods = {transaction_of(model, action) for action in step_labels(model)}
-    if not methods or not name.startswith("_"):
+    if not step_labels(model) or not name.startswith("_"):
         return name
-    if name == "_doing":
-        return "the position in each transaction"
-    owner = max((method for method in methods if method and name.startswith(f"_{method}_")), key=len, default=None)
-    if owner is not None:
-        local = name.removeprefix(f"_{owner}_")
-        if temporary := re.fullmatch(r"(answer|argument)(\d+)_", local):
-            local = f"query {'result' if temporary[1] == 'answer' else 'argument'} {temporary[2]}"
-        return f"{local.strip('_').replace('_is_deleted', ' is deleted')} in {owner}"
-    return f"server state ({name.replace('_', ' ').strip()})"
+    labels: dict[str, str] = model._variable_labels
+    return labels.get(name) or f"server state ({name.replace('_', ' ').strip()})"
 
 
 def declared_variables(model: Any) -> list[str]:
@@ -58,11 +58,8 @@ def type_label(model: Any, text: str) -> str:
     """Return a text with words in place of the names of the types that the database generated."""
     if not step_labels(model):
         return text
-    words = {"seen_row": "row", "kept": "saved change", "asked": "lock request"}
-    tables = "|".join(name for name in model._meta.variables if hasattr(type(model), f"_{name}_seen_row"))
-    generated = rf"\b_({tables})_(seen_row|row|change|version|kept|asked)\b"
-    text = re.sub(generated, lambda name: f"{name[1]} {words.get(name[2], name[2])}", text)
-    return re.sub(r"\b_(Place|Client)\b", lambda name: "position" if name[1] == "Place" else "client", text)
+    labels: dict[str, str] = model._type_labels
+    return re.sub(r"\w+", lambda word: labels.get(word[0], word[0]), text)
 
 
 def is_possible_step(label: str) -> bool:
@@ -71,7 +68,10 @@ def is_possible_step(label: str) -> bool:
 
 
 def removed_step_label(action: str) -> str:
-    """Return the name that reports use for an action that a model with transactions no longer has."""
+    """Return the name that reports use for an action that a model with transactions no longer has.
+
+    Only the action's name survives in a stored baseline, so this function has to parse it.
+    """
     verbs = "begin|step|turn|commit|select_for_update|select|insert|update|delete|advisory_lock"
     step = re.fullmatch(rf"(\w+?)_({verbs})\d*(_lost|_aborted|_reordered)?", action)
     return action if step is None else f"{step[2].replace('_', ' ').upper()} in {step[1]}"

@@ -13,7 +13,7 @@ from quorate.language import versions
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declarations import Declaration, resolve_constant
-from quorate.language.display_hints import recorded_step_title
+from quorate.language.display_hints import recorded_step_title, recorded_title_parts
 from quorate.language.reserved_names import error_at
 from quorate.language.runtime_errors import exception_span, fault_from_exception
 from quorate.language.state import State, Transition, value_to_data
@@ -292,6 +292,7 @@ class Interpreter:
             self.make_state(working._working),
             sent=tuple(working._sent),
             title=recorded_step_title(working),
+            title_parts=recorded_title_parts(working),
             sql=tuple(vars(working).get("_sql", ())),
         )
 

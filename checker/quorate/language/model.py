@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import UsageError
+from quorate.extension_table import BUILD_DATABASE, load_hook
 from quorate.language import versions
 from quorate.language.actions import Action
 from quorate.language.declarations import Declaration, Resolver
@@ -105,10 +106,7 @@ class Model:
         for prop in properties:
             prop._extend_model(cls, properties)
         if cls._has_database:
-            # Imported lazily because most models have no database.
-            from quorate.language.database.build import build_database
-
-            build_database(cls)
+            load_hook(BUILD_DATABASE)(cls)
         if cls._has_processes:
             from quorate.language.processes.build import build_processes
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph, method_function
-from quorate.language.database.declarations import Transaction
+from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.model import Model
 
 
@@ -14,10 +14,10 @@ def names_used_by_actions(model: type[Model]) -> set[str]:
     actions = {
         name
         for name, member in members
-        if isinstance(model._meta.lookup(name), ActionDeclaration) or isinstance(member, Transaction)
+        if isinstance(model._meta.lookup(name), ActionDeclaration) or isinstance(member, DeclaredTransaction)
     }
     bodies = [
-        member.body if isinstance(member, Transaction) else method_function(member)
+        member.body if isinstance(member, DeclaredTransaction) else method_function(member)
         for name, member in members
         if name in actions
     ]

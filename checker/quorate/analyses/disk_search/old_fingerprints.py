@@ -72,11 +72,11 @@ class _HookInliner(ast.NodeTransformer):
         if hook.decorator_list or [ast.unparse(statement) for statement in body] != [expected_body]:
             return node
         values = dict(zip(parameters, (owner, *arguments), strict=True))
-        inlined: ast.stmt = _Substitution(values).visit(copy.deepcopy(body[0]))
+        inlined: ast.stmt = _ParameterReplacer(values).visit(copy.deepcopy(body[0]))
         return inlined
 
 
-class _Substitution(ast.NodeTransformer):
+class _ParameterReplacer(ast.NodeTransformer):
     def __init__(self, values: Mapping[str, ast.expr]) -> None:
         self.values = values
 

@@ -1,11 +1,11 @@
 """The catalog of compile errors and warnings, from which docs/reference/errors.md is generated.
 
-Read `entry` first: it defines the format of the entries, which the other modules list by topic.
+Read `entry` first: it defines the format of the entries, which the other modules list by topic. An extension
+lists its own entries: see `quorate.extension_table.DIAGNOSTICS`.
 """
 
 from __future__ import annotations
 
-from quorate.compiler.diagnostics.database import DATABASE_ERRORS
 from quorate.compiler.diagnostics.declarations import DECLARATION_ERRORS
 from quorate.compiler.diagnostics.entry import Entry
 from quorate.compiler.diagnostics.history import HISTORY_ERRORS
@@ -20,7 +20,6 @@ _UNSORTED = (
     *DECLARATION_ERRORS,
     *METHOD_ERRORS,
     *PROCESS_ERRORS,
-    *DATABASE_ERRORS,
     *CONSTRUCT_ERRORS,
     *NAME_ERRORS,
     *TYPE_ERRORS,
