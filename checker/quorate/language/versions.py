@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
+from quorate.data.nouns import with_article
 from quorate.data.trace import VERSION_COUNTER_PREFIX
 from quorate.language.actions import Action, StepPruned
 from quorate.language.declarations import Declaration, Resolver
@@ -101,7 +102,7 @@ def find_version_misuse(action: Action) -> tuple[str, str] | None:
                 return msg, "take the node that holds the version as the argument"
             if action.kind == "init":
                 return (
-                    f"@init {action.name} cannot choose a {label}: none exists yet",
+                    f"@init {action.name} cannot choose {with_article(label)}: none exists yet",
                     f"write self.{label}.new() in it",
                 )
             if name in action.drawn:

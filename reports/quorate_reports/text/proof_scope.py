@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import is_plural, plural_node_noun
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate_reports.text.values import printable
 
@@ -13,11 +14,11 @@ def format_scope(scope: ProofScope) -> str:
     """Describe the free parameters of a proof, as in "for any number of servers and any max_term"."""
     if not scope.free:
         return "for runs of any length"
-    counts = [entry for entry in scope.free if entry.is_node_count]
-    unlimited = [plural_node_name(printable(entry.name)) for entry in counts if not entry.is_restricted]
+    counts = [entry for entry in scope.free if _node_noun(entry)]
+    unlimited = [_node_noun(entry) for entry in counts if not entry.is_restricted]
     parts = [f"any number of {join_names(unlimited)}"] if unlimited else []
     parts += [_format_node_range(entry) for entry in counts if entry.is_restricted]
-    others = [entry for entry in scope.free if not entry.is_node_count]
+    others = [entry for entry in scope.free if entry not in counts]
     parts += [printable(str(entry) if entry.is_restricted else f"any {entry.name}") for entry in others]
     conditions = f", if {printable(join_names(scope.conditions))}" if scope.conditions else ""
     return f"for {join_names(parts)}{conditions}"
@@ -30,20 +31,20 @@ def format_full_scope(scope: ProofScope) -> str:
 
 
 def _format_node_range(entry: ParameterRange) -> str:
-    nodes = plural_node_name(printable(entry.name))
+    nodes = _node_noun(entry)
     if entry.maximum is None:
         return f"{entry.minimum} or more {nodes}"
     return f"{entry.minimum} to {entry.maximum} {nodes}"
 
 
-def plural_node_name(name: str) -> str:
-    """Turn a type name such as `ResourceManager` into a plural noun. A parameter such as `servers` already is one."""
-    if len(name) <= 2 or name.isupper():
-        # An abbreviation such as `N` or `RM` has no natural plural.
-        return f"{name} nodes"
-    if not name[:1].isupper():
-        return name
-    noun = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|_", " ", name).lower()
-    if noun.endswith("y") and noun[-2:-1] not in "aeiou":
-        return f"{noun[:-1]}ies"
-    return f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else f"{noun}s"
+def _node_noun(entry: ParameterRange) -> str:
+    """Return the plural noun for the nodes that a type or parameter counts, or "" for a name such as `n` or `size`."""
+    if not entry.is_node_count:
+        return ""
+    name = printable(entry.name)
+    if name[:1].isupper():
+        return plural_node_noun(name)
+    counted = re.sub(r"^(n|num|number_of|max)_|_count$", "", name)
+    if name.endswith("_count"):
+        return plural_node_noun(counted)
+    return counted.replace("_", " ") if is_plural(counted) else ""

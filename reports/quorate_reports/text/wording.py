@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import node_noun, with_article
 from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import Symmetry, UncaughtError, Walks
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Trace
@@ -201,7 +202,7 @@ def format_setup(parameters: Mapping[str, Data], failing: str | None = None) -> 
         return f"with {format_parameters(parameters)}"
     others = {name: value for name, value in parameters.items() if name != "crashes"}
     crash_count = {0: "no crash", 1: "one crash"}.get(crashes, f"{crashes} crashes")
-    crash_phrase = f"{crash_count} of {'an' if failing and failing[0] in 'AEIOU' else 'a'} {printable(failing or '')}"
+    crash_phrase = f"{crash_count} of {with_article(node_noun(printable(failing or ''), is_literal=True))}"
     return f"with {format_parameters(others)} and {crash_phrase}" if others else f"with {crash_phrase}"
 
 

@@ -50,7 +50,7 @@ class IdBindings:
                 message = f"no {kind.describe()} node is left for {value}; the model has {kind.n}: {self}"
                 raise ParameterError(message, hint="use fewer ids, or give the model more nodes")
             if name is not None and name not in free and not kind.symmetric:
-                message = f"{value} names a {kind.describe()} node that is already bound to another id: {self}"
+                message = f"{value} names {kind.noun_phrase()} node that is already bound to another id: {self}"
                 raise ParameterError(
                     message, hint="translate every id to a node name, since the nodes are not symmetric"
                 )

@@ -10,6 +10,7 @@ import numpy as np
 from quorate.analyses.repair.terms_in_scope import user_variables
 from quorate.codegen.packing.codec import decode
 from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits
+from quorate.data.nouns import with_article
 from quorate.language.model import Model
 from quorate.language.types import MapType, NetworkType, OptionType, RecordType, Type, VersionType
 from quorate.search.bfs import BreadthFirstSearch
@@ -38,7 +39,7 @@ def find_reached_values(model: Model, search: BreadthFirstSearch) -> ReachedValu
 def _format_value(kind: Type, value: Any) -> str:
     """Format a value. Version numbers all get the same text, because every one of them is reached eventually."""
     inner = kind.of if isinstance(kind, OptionType) else kind
-    return f"a {inner.describe()}" if isinstance(inner, VersionType) and value is not None else kind.show(value)
+    return with_article(inner.describe()) if isinstance(inner, VersionType) and value is not None else kind.show(value)
 
 
 def _leaves(kind: Type, label: str, bit: int) -> Iterator[tuple[Type, str, int]]:

@@ -11,6 +11,7 @@ from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import FunctionLowerer
 from quorate.compiler.lowering.scope import ModelRef
+from quorate.data.nouns import with_article
 from quorate.language.types import IntType, RecordType, SetType, UnionType, VersionType, version_types
 from quorate.language.versions import version_counter_name
 
@@ -105,5 +106,5 @@ class VersionLowerer(FunctionLowerer):
                 loop = ir.Loop(slot, ir.Elements(kind.element, value), (), ())
                 condition = self.is_in_use(ir.Local(kind.element, slot), root)
                 return ir.Fold(BOOL, "all", (loop,), condition, None, self.new_site("range", None))
-        message = f"an argument cannot be {kind.noun_phrase()} that contains a {root.describe()}"
+        message = f"an argument cannot be {kind.noun_phrase()} that contains {with_article(root.describe())}"
         raise self.error("Q601", message, None, f"take the {root.describe()} alone as an argument")

@@ -12,6 +12,8 @@ import functools
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Self
 
+from quorate.data.nouns import with_article
+
 
 class Unset:
     """The sentinel for a missing `init=`, and for a variable or component that `@init` has not assigned yet."""
@@ -177,8 +179,7 @@ class Type:
 
     def noun_phrase(self) -> str:
         """Describe one value of the type for a message, such as "a Role" or "an integer (0..3)"."""
-        name = self.describe()
-        return f"{'an' if name[0] in 'AEIOU' else 'a'} {name}"
+        return with_article(self.describe())
 
 
 class StatePath:

@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from quorate.analyses.prove.lemmas.vocabulary import Vocabulary
+from quorate.data.nouns import node_noun, plural_noun, with_article
 from quorate.language.types import IntType, NetworkType, NodeType
 
 COMPARISON_PHRASES = {
@@ -108,15 +109,15 @@ class _EnglishRenderer:
     def render_comparison(self, left: ast.expr, op: str, right: ast.expr) -> str:
         match left:
             case ast.Call(func=ast.Attribute(attr="count"), args=[message]):
-                return f"the number of copies of {_article(self.render_message(message))} {op} {self.render(right)}"
+                return f"the number of copies of {with_article(self.render_message(message))} {op} {self.render(right)}"
             case ast.Call(func=ast.Name(id="len"), args=[container]):
                 if op == "is at least" and _unqualified_name(right) in QUORUM_NAMES:
-                    return f"a {_unqualified_name(right)} is in {self.render(container)}"
+                    return f"{with_article(_unqualified_name(right))} is in {self.render(container)}"
                 return f"the size of {self.render(container)} {op} {self.render(right)}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(generators=[loop])]) if loop.ifs:
                 noun = _qualify_noun(*self.render_loop(loop))
                 if op == "is at least" and _unqualified_name(right) in QUORUM_NAMES:
-                    return f"there is a {_unqualified_name(right)} of {noun}"
+                    return f"there is {with_article(_unqualified_name(right))} of {noun}"
                 if op in ("is at least", "is less than"):
                     return (
                         f"there are {'at least' if op == 'is at least' else 'fewer than'} {self.render(right)} {noun}"
@@ -131,7 +132,9 @@ class _EnglishRenderer:
 
     def render_membership(self, item: ast.expr, base: ast.expr, sign: bool) -> str:
         if isinstance(base, ast.Attribute) and isinstance(self.vocabulary.model.variables.get(base.attr), NetworkType):
-            return f"{_article(self.render_message(item)) if sign else f'no {self.render_message(item)}'} {self.sent}"
+            return (
+                f"{with_article(self.render_message(item)) if sign else f'no {self.render_message(item)}'} {self.sent}"
+            )
         return f"{self.render(item)} is {'' if sign else 'not '}in {self.render(base)}"
 
     def render_quantifier(self, quantifier: str, generator: ast.GeneratorExp, positive: bool) -> str:
@@ -140,13 +143,13 @@ class _EnglishRenderer:
             fields = _field_equalities(generator.elt)
             if fields is not None:
                 message = self.format_message(_unqualified_name(loop.iter.args[0]), fields)
-                return f"{_article(message) if positive else f'no {message}'} {self.sent}"
+                return f"{with_article(message) if positive else f'no {message}'} {self.sent}"
         noun, _ = self.render_loop(loop)
         body = self.render_condition(generator.elt, True)
         if quantifier == "all":
             return f"{'for each' if positive else 'not for each'} {noun} {body}"
         phrase = _qualify_noun(noun, body, plural=False)
-        return f"there is {_article(phrase)}" if positive else f"there is no {phrase}"
+        return f"there is {with_article(phrase)}" if positive else f"there is no {phrase}"
 
     def render_summand(self, node: ast.expr) -> str:
         """Describe the element expression of a `sum` without mentioning its loop variable."""
@@ -202,7 +205,7 @@ class _EnglishRenderer:
                 noun, filters = self.render_loop(loop)
                 return f"the number of {_qualify_noun(noun, filters)}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=ast.Constant(), generators=[loop])]):
-                return f"the number of {self.render_loop(loop)[0].replace(' in transit', 's in transit')}"
+                return f"the number of {plural_noun(self.render_loop(loop)[0])}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=summand, generators=[loop])]):
                 noun, _ = self.render_loop(loop)
                 return f"the sum of {self.render_summand(summand)} over every {noun}"
@@ -255,23 +258,20 @@ def _insert_word_always(text: str) -> str:
 
 def _qualify_noun(noun: str, condition: str, *, plural: bool = True) -> str:
     """Attach a condition as a relative clause: "worker" and "it is busy" become "workers that are busy"."""
+    subject = plural_noun(noun) if plural else noun
     parts = re.split(r"( and | or )", condition)
     if not all(part.startswith(("it ", "its ")) for part in parts[::2]):
-        return f"{noun}{'s' * plural} for which {condition}"
+        return f"{subject} for which {condition}"
     for index in range(0, len(parts), 2):
         pronoun, verb, *rest = parts[index].split()
         if pronoun == "it" and plural:
             verb = {"is": "are", "has": "have", "was": "were", "does": "do"}.get(verb, verb.removesuffix("s"))
         parts[index] = " ".join(["that" if pronoun == "it" else "whose", verb, *rest])
-    return f"{noun}{'s' * plural} {''.join(parts)}"
+    return f"{subject} {''.join(parts)}"
 
 
 def _uses_loop_var(node: ast.expr) -> bool:
     return any(isinstance(part, ast.Name) and part.id in ("one", "further") for part in ast.walk(node))
-
-
-def _article(noun: str) -> str:
-    return f"{'an' if noun[0].upper() in 'AEIO' else 'a'} {noun}"
 
 
 def _unqualified_name(node: ast.expr) -> str:
@@ -280,7 +280,7 @@ def _unqualified_name(node: ast.expr) -> str:
 
 def _type_noun(name: str) -> str:
     """Return the noun for a value of the named type. A single-letter type such as `N` is called "node"."""
-    return _humanize(name) if len(name) > 1 else "node"
+    return node_noun(name) if len(name) > 1 else "node"
 
 
 def _humanize(name: str) -> str:
