@@ -67,6 +67,8 @@ class StepData:
     actor: str = ""
     """The actor of a step that runs on no node, such as "ballot 0", if its arguments identify one."""
     milestones: tuple[str, ...] = ()
+    bystanders: tuple[str, ...] = ()
+    """The other nodes among the arguments whose state the step neither reads nor writes, if it involves no message."""
 
 
 @dataclass(frozen=True)
@@ -155,6 +157,10 @@ class Trace(Renderable, Sequence["Step"]):
     hidden: tuple[str, ...] = ()
     unhandled: tuple[UnhandledMessage, ...] = ()
     diagram_variables: tuple[str, ...] = ()
+    data_nodes: tuple[str, ...] = ()
+    """The nodes that are known to be data, such as keys, and therefore never take a step."""
+    bound_counters: tuple[str, ...] = ()
+    """The variables that only count steps in order to bound the search."""
 
     @builtins.property
     def explanation(self) -> str | None:

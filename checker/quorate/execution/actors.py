@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS
+from quorate.execution.node_roles import is_data
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
@@ -36,6 +37,7 @@ class Actors:
         networks = [kind for kind in model.variables.values() if isinstance(kind, NetworkType)]
         fields = {kind.name for network in networks for message in network.messages for kind in message.fields.values()}
         named = [kind for kind in leading if kind.name and isinstance(kind, IntType | NodeType | EnumType)]
+        named = [kind for kind in named if not is_data(model, kind)]
         stateful = [kind.name for kind in named if kind.name in self._keys.values()]
         shared = [kind.name for kind in named if kind.name in fields and uses[kind.name] > 1]
         self._type = max(stateful or shared, key=uses.__getitem__, default=None)
@@ -44,7 +46,7 @@ class Actors:
         """Return the name of the actor that takes a step, such as "ballot 0", or "" if there is none."""
         if self._type is None or step.action not in self._actions:
             return ""
-        noun = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", self._type).lower()
+        noun = " ".join(name_words(self._type))
         return next((f"{noun} {value_to_data(value)}" for value in self._candidates(before, step)), "")
 
     def _candidates(self, before: State, step: Transition) -> Iterator[Any]:

@@ -6,20 +6,29 @@ import ast
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
+from types import ModuleType
 from typing import Any
 
 from quorate.data.trace import StatePath
 from quorate.execution.expression_text import SourcePrinter, loop_variables
 from quorate.execution.expression_values import Comprehension, EvalFailure, iter_bindings, show_value, try_eval
+from quorate.execution.state_accesses import recording_accesses
 from quorate.language.model import Model
 from quorate.language.state import value_to_data
 
 MAX_COUNTED_BINDINGS = 64
+AGGREGATES = ("sum", "min", "max")
 
 
 def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
     """Yield the state locations that decide an expression, each with as many keys as can be evaluated."""
     parts = list(ast.iter_child_nodes(node))
+    if isinstance(node, ast.Call) and (recorded := _recorded_reads(node, env)):
+        yield from recorded
+        # An argument may be a local that was read from the state before the call.
+        others = (path for part in (*node.args, *node.keywords) for path in find_reads(part, env, printer))
+        yield from (path for path in others if all(cell[: len(path)] != path for cell in recorded))
+        return
     if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
         # A method call reads its receiver.
         parts = [node.func.value, *node.args, *node.keywords]
@@ -51,6 +60,27 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
         yield from printer.reads.get(node.id, ())
     for part in parts:
         yield from find_reads(part, env, printer)
+
+
+def _recorded_reads(call: ast.Call, env: dict[str, Any]) -> list[StatePath]:
+    """Return the innermost cells that a helper or an aggregate such as `sum` reads, which its source does not name."""
+    views = [value for value in env.values() if isinstance(value, Model)]
+    match call:
+        case ast.Call(ast.Name(name)) if name not in env:
+            is_opaque = name in AGGREGATES
+        case ast.Call(ast.Attribute(ast.Name(owner))):
+            is_opaque = isinstance(env.get(owner), Model | ModuleType)
+        case _:
+            is_opaque = isinstance(call.func, ast.Name)
+    if not is_opaque:
+        return []
+    with recording_accesses(views) as accesses:
+        result = try_eval(call, env)
+    if isinstance(result, EvalFailure):
+        return []
+    paths = dict.fromkeys((name, *map(show_value, keys)) for name, *keys in accesses)
+    containers = {path[:length] for path in paths for length in range(1, len(path))}
+    return [path for path in paths if path not in containers]
 
 
 def with_sources(

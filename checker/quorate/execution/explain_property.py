@@ -28,6 +28,7 @@ from quorate.execution.expression_values import (
     show_value,
     try_eval,
 )
+from quorate.execution.local_sources import with_computed_sources, with_loop_sources
 from quorate.execution.reason import ALL_TRUE, NONE_TRUE, Reason
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
@@ -114,7 +115,10 @@ class Explainer:
         # A local that was computed by several statements has no known value in other states.
         computed = {name: None for name in function.local_names if name not in bound}
         scope = with_derived_names(result.env, {**computed, **dict(result.definitions)}, env)
-        reason = self.explain(result.node, scope, printer.with_names(bound))
+        loops = (node for node in function.nodes if isinstance(node, ast.For) and result.node in ast.walk(node))
+        printer = with_loop_sources(printer.with_names(bound), loops, result.env)
+        printer = with_computed_sources(printer, function.nodes, computed.keys() - dict(result.definitions), result.env)
+        reason = self.explain(result.node, scope, printer)
         reason = replace(reason, evidence=Evidence(reason.evidence.parts, {**scope, **reason.evidence.witness}))
         reason = reason.negated() if result.is_negated else reason
         if not bound:
@@ -245,11 +249,12 @@ class Explainer:
     ) -> Reason:
         """Explain a quantifier by the binding that decides it. Its filters are parts of the violation too."""
         shown = {name: show_value(value) for name, value in binding.items()}
-        body = self._explain_with(binding, node.elt, env, printer)
+        inner = {**env, **binding}
+        body = self.explain(node.elt, inner, with_loop_sources(printer.with_names(shown), node.generators, inner))
         reason = Reason("", bindings=tuple(shown.items()), parts=(body,))
         if not self.is_property:
             return reason
-        members = membership_parts(node, {**env, **binding}, printer.with_names(shown))
+        members = membership_parts(node, inner, printer.with_names(shown))
         tests = (test for generator in node.generators for test in generator.ifs)
         filters = (self._explain_with(binding, test, env, printer).evidence for test in tests)
         return replace(reason, evidence=Evidence.combine((Evidence(members, binding), *filters, body.evidence)))

@@ -1,43 +1,45 @@
 """Conversion of an execution to a trace, inferring the node that takes each step and the messages involved.
 
-Models need not declare their participants. A node type that only represents values (`Value = Node(2)`, with no variable
-indexed by it) is not a participant.
+Models need not declare their participants: `node_roles.py` infers them.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
+from quorate.execution.bound_counters import bound_counters
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
 from quorate.execution.milestones import with_milestones
 from quorate.execution.native_run import Execution
+from quorate.execution.node_roles import is_data, participant_types
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason, with_explanation
+from quorate.execution.state_accesses import accessed_nodes
+from quorate.execution.statement_titles import statement_title
 from quorate.language.display_hints import hidden_variables, title_in_trace
-from quorate.language.generated_steps import step_labels, transaction_of
+from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
-from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, OptionType, Type, loss_actions, node_types
+from quorate.language.types import NodeValue, loss_actions, node_types
 
 
 class Participants:
     """The nodes that take part in a model's executions, and a builder of traces that attribute steps to them.
 
-    A node type takes part if it sends or receives messages (`src`, `dst`), or if it is an action argument and indexes a
-    variable (`Map(Server, …)`). If no type qualifies, all node types among the action arguments do. A party always
-    takes part; a sole party also owns the steps that belong to no node.
+    A sole party owns the steps that belong to no other node.
     """
 
     def __init__(self, model: Model) -> None:
         self._model = model
-        self._types = _participant_types(model)
+        self._types = participant_types(model)
         self._actors = Actors(model, self._types)
         self._ticks = [action.name for action in model.actions if is_generated_tick(action)]
         # These steps belong to the node that runs the process.
@@ -65,7 +67,7 @@ class Participants:
             failure="duplication" if failure == "repeat" else failure,
             is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=title_in_trace(step.title, node, step.action, chosen)
+            title=title_in_trace(statement_title(self._model, step), node, step.action, chosen)
             or step_labels(self._model).get(step.action, ""),
         )
 
@@ -88,8 +90,9 @@ class Participants:
         model, parameters = type(self._model).__name__, self._model.parameter_values
         hidden = hidden_variables(self._model)
         if fault is not None and (method := transaction_of(self._model, fault.action)):
-            fault = replace(fault, transaction=method)
+            fault = replace(fault, transaction=method, title=with_source_names(self._model, fault.action, fault.title))
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
+        trace = replace(trace, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_milestones(
@@ -97,13 +100,33 @@ class Participants:
         )
         return with_property_info(trace, self._model)
 
+    @cached_property
+    def _bound_counters(self) -> tuple[str, ...]:
+        return bound_counters(self._model)
+
+    def _data_nodes(self) -> tuple[str, ...]:
+        """Return the names of the nodes whose types are declared or named as data."""
+        kinds = [kind for kind in node_types(self._model.types.values()) if is_data(self._model, kind)]
+        names = (repr(value) for kind in kinds if kind not in self._types for value in kind.values())
+        return tuple(dict.fromkeys(names))
+
     def _step_from(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
-        """Convert a step, adding the facts that depend on the preceding state: the messages read and the actor."""
+        """Convert a step, adding the facts that depend on the preceding state, such as the messages read."""
         data = self.step_data(step, is_guess=is_guess)
         if data.is_tick or (data.failure is not None and data.received is None):
             return data
         read = tuple(map(value_to_data, messages_read(self._model, before, step)))
-        return replace(data, read=read, actor="" if data.node or data.failure else self._actors.actor_of(before, step))
+        actor = "" if data.node or data.failure else self._actors.actor_of(before, step)
+        return replace(data, read=read, actor=actor, bystanders=self._bystanders(before, step, data))
+
+    def _bystanders(self, before: State, step: Transition, data: StepData) -> tuple[str, ...]:
+        """Return the other nodes among a step's arguments whose state it neither reads nor writes."""
+        nodes = [value for value in step.arguments.values() if isinstance(value, NodeValue)]
+        others = [node for node in nodes if node._type in self._types and self._node_name(node) != data.node]
+        if not others or data.received is not None or data.sent:
+            return ()
+        accessed = accessed_nodes(self._model, before, step)
+        return tuple(dict.fromkeys(self._node_name(node) for node in others if node not in accessed))
 
     def _unhandled(self, final_states: Sequence[State]) -> Iterator[UnhandledMessage]:
         """Yield the messages that are ignored or rejected in the states in which an execution stays forever."""
@@ -143,31 +166,3 @@ class Participants:
     def _fault_kind(self, name: str) -> str | None:
         """Return the kind of environment fault that the named action injects, or None for an ordinary action."""
         return "loss" if name in loss_actions(self._model.variables) else type(self._model).fault_actions.get(name)
-
-
-def _participant_types(model: Model) -> list[NodeType]:
-    """Return the node types that take part in executions, in declaration order."""
-    declared = node_types(model.types.values())
-    stateful = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
-    stateful += [model._resolver.type(kind) for kind in getattr(type(model), "_client_types", ())]
-    endpoints, acting = list(_endpoint_types(model)), list(_argument_types(model))
-    selected = [kind for kind in declared if kind in endpoints or (kind in stateful and kind in acting)]
-    if all(kind.is_party for kind in selected):
-        selected = [kind for kind in declared if kind in acting]
-    return [kind for kind in declared if kind.is_party or kind in selected]
-
-
-def _endpoint_types(model: Model) -> Iterator[Type]:
-    """Yield the types of the `src` and `dst` fields of all messages."""
-    for network in model.variables.values():
-        if isinstance(network, NetworkType):
-            for message in network.messages:
-                for end in ("src", "dst"):
-                    kind = message.fields.get(end)
-                    if kind is not None:
-                        yield kind.of if isinstance(kind, OptionType) else kind
-
-
-def _argument_types(model: Model) -> Iterator[Type]:
-    for action in model.actions:
-        yield from action.arguments.values()

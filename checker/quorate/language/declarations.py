@@ -205,15 +205,23 @@ class Node(Declaration):
 
     Nodes are interchangeable, which allows symmetry reduction. `symmetric=False` orders them instead (`i < j`,
     `i.index`). They print as s1, s2, …, using `prefix` or else the first letter of the type's name.
+
+    Diagrams give a lane to the nodes that act, and none to data such as keys. `data=True` or `data=False` overrides
+    that inference, and has no effect on the search.
     """
 
-    def __init__(self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None) -> None:
+    def __init__(
+        self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None, data: bool | None = None
+    ) -> None:
         super().__init__()
         count: Any = n
         if not isinstance(count, int | Expression):
             hint = "write Node(3); use an Enum class for named values"
             raise DeclarationError("Q015", "Node needs the number of nodes as an integer", hint)
+        if not isinstance(data, bool | None):
+            raise DeclarationError("Q015", f"data must be True or False, not {data!r}", "write Node(3, data=True)")
         self.n, self.symmetric, self.prefix = n, symmetric, prefix
+        self.is_data = data
 
     def __set_name__(self, owner: type, name: str) -> None:
         super().__set_name__(owner, name)

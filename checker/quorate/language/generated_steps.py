@@ -33,6 +33,17 @@ def step_label(model: Any, action: str) -> str:
     return step_labels(model).get(action, action)
 
 
+def with_source_names(model: Any, action: str, text: str) -> str:
+    """Return a text about a transaction's step with the user's source in place of the generated locals."""
+    method = transaction_of(model, action)
+    if method is None:
+        return text
+    # A source may mention earlier locals, so the later ones are replaced first.
+    for name, source in reversed(model._local_sources[method].items()):
+        text = source.replace("self.", "").join(re.split(rf"(?<![\w.]){name}\b", text))
+    return re.sub(r"\b(\w+)_is_deleted_\b", r"(\1 is deleted)", text)
+
+
 def variable_label(model: Any, name: str) -> str:
     """Return a variable's name for reports, which describes a variable that the database generated."""
     methods = {transaction_of(model, action) for action in step_labels(model)}

@@ -95,6 +95,7 @@ def _encode_step(step: StepData) -> dict[str, Any]:
         "is_tick": step.is_tick or None,
         "is_guess": step.is_guess or None,
         "milestones": list(step.milestones) or None,
+        "bystanders": list(step.bystanders) or None,
     }
     return {
         "action": step.action,

@@ -103,6 +103,7 @@ class _ItfReader:
                 is_tick=read_field(meta, "is_tick", bool, optional=True) or False,
                 is_guess=read_field(meta, "is_guess", bool, optional=True) or False,
                 milestones=read_strings(meta, "milestones"),
+                bystanders=read_strings(meta, "bystanders"),
             )
         action = read_field(state, ACTION_VAR, str, optional=True)
         picks = read_field(state, PICKS_VAR, dict, optional=True) or {}

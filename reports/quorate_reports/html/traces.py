@@ -15,6 +15,7 @@ from quorate_reports.formats.trace_file import trace_file_stem, trace_to_data
 from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.state_table import StateTable, build_state_tables
+from quorate_reports.html.timeline import TimelineEntry, build_timeline
 from quorate_reports.html.trace_drawing import diagram_to_inline_svg
 from quorate_reports.text.values import Change, format_step, format_value, printable
 from quorate_reports.text.view import StateView
@@ -55,6 +56,7 @@ class TraceView:
     source: str
     values: tuple[tuple[str, str], ...]
     drawing: Markup
+    timeline: tuple[TimelineEntry, ...]
     data: dict[str, Any]
 
 
@@ -101,6 +103,7 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None, v
         source="" if fault is None else _fault_excerpt(fault),
         values=() if fault is None else tuple((printable(name), printable(value)) for name, value in fault.values),
         drawing=diagram_to_inline_svg(diagram),
+        timeline=build_timeline(diagram),
         data=trace_to_data(trace),
     )
 

@@ -177,6 +177,7 @@ class _DatabaseBuilder:
         for splitter, step in steps:
             self._add_action(splitter, step)
         declare(self.model, "_step_labels", _step_labels(steps))
+        declare(self.model, "_local_sources", {each.name: each.normalizer.results.sources for each in splitters})
         inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
         declare(self.model, "_inlined", InlinedAttributes(inlined))
         declare(self.model, "_plan_dependent_steps", {step.name for _, step in steps if step.is_plan_dependent})

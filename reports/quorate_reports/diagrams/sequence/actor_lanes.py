@@ -79,6 +79,7 @@ def _infer_actors(trace: Trace) -> list[str]:
     nodeless = {n: step for n, step in enumerate(trace.steps) if n and not (step.node or step.failure or step.is_tick)}
     senders = [(step, name) for step in nodeless.values() for name in list(step.arguments)[:1] if step.sent]
     senders = [(step, name) for step, name in senders if _fields_equal_to(step.sent, step.arguments[name])]
+    senders = [(step, name) for step, name in senders if step.arguments[name] not in trace.data_nodes]
     uses = Counter(name for _, name in {(step.action, name): None for step, name in senders})
     name = max(uses, key=uses.__getitem__, default="")
     if uses[name] < 2:

@@ -106,6 +106,8 @@ class DiagramRow:
     is_idle_call: bool = False
     """True if the call changes no state of the `callee`."""
     milestones: tuple[str, ...] = ()
+    is_last_write: bool = False
+    """True if the step precedes the highlighted one, and is the last to change a value that decides the verdict."""
 
 
 @dataclass(frozen=True)
@@ -324,7 +326,8 @@ class _DiagramBuilder:
             call = "start" if step.action is None else format_short_call(step.action, step.arguments)
             return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state, lane_values=values)
         lane = self._step_lane(number)
-        partners = [self._node_lane(value) for value in step.arguments.values()] if not _has_messages(step) else []
+        involved = [value for value in step.arguments.values() if value not in step.bystanders]
+        partners = [] if _has_messages(step) else [self._node_lane(value) for value in involved]
         side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
         implied = [step.received, *(self.lanes[index].name for index in (lane, *partners) if index is not None)]
         arguments = {name: value for name, value in step.arguments.items() if value not in implied}
@@ -355,6 +358,7 @@ class _DiagramBuilder:
             milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
             is_titled=bool(step.title),
             lane_values=values,
+            is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )
 
     def _leaves_unchanged(self, number: int, lane: int) -> bool:

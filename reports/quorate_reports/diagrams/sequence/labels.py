@@ -29,6 +29,7 @@ MAX_FIELD_CHARS = 90
 STATUS_WORDS = {"again": "again", "kept": "requeued", "lost": "lost"}
 DOT_SIZE = 10
 MARK_WIDTH = 14
+OUTLINE_GAP = 3
 
 
 def lane_label(lane: Lane, width: float) -> ShapeBlock:
@@ -76,7 +77,16 @@ def shade_class(value: LaneValue | Cell) -> str:
 def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> ShapeBlock:
     """Return the values of one lane side by side, with the enum that colors the lane first."""
     ordered = sorted(values, key=lambda value: value.kind != "enum")
-    return flow((_value_label(value, lane_name, width) for value in ordered), min(width, MAX_STATE_WIDTH))
+    return flow((_marked_label(value, lane_name, width) for value in ordered), min(width, MAX_STATE_WIDTH))
+
+
+def _marked_label(value: LaneValue, lane_name: str, width: float) -> ShapeBlock:
+    """Return a value's label, with an outline if this is the last write of a deciding part."""
+    if not value.is_last_write:
+        return _value_label(value, lane_name, width)
+    label = _value_label(value, lane_name, width - 2 * OUTLINE_GAP)
+    size = label.width + 2 * OUTLINE_GAP, label.height + 2 * OUTLINE_GAP
+    return ShapeBlock(*size, (Rect("last-write", 0, 0, *size, 6), *label.at(OUTLINE_GAP, OUTLINE_GAP)))
 
 
 def _value_label(value: LaneValue, lane_name: str, width: float) -> ShapeBlock:

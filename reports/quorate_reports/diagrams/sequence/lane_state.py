@@ -11,6 +11,7 @@ from dataclasses import replace
 from quorate.data.trace import StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_blank, is_enum
+from quorate_reports.diagrams.sequence.last_writes import last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.values import Change, format_value, printable
@@ -29,7 +30,7 @@ MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
 MAX_DECIDING_WIDTH = 140
-"""The limit for a value on a node's lane that decides the verdict and cannot be split."""
+"""The limit for a value that decides the verdict and cannot be split."""
 
 
 class LaneState:
@@ -52,13 +53,19 @@ class LaneState:
         read = [name for name in self._variables if name in trace.reads and not self._requested]
         # Variables that decide the property have priority.
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
+        for name in set(trace.bound_counters) - {*self._requested, *self._read}:
+            self._variables.pop(name, None)
         self._per_node = {
             name: self._node_groups(tracked) for name, tracked in self._variables.items() if self._is_per_node(tracked)
         }
+        for name, tracked in self._variables.items():
+            if name not in self._per_node and (party := self._sole_writing_party(tracked)):
+                self._per_node[name] = self._party_groups(replace(tracked, party=party))
         self._on_nodes = self._style_groups(self._select_node_groups())
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
         self._deciding_sends = self._find_deciding_sends()
+        self.last_writes = last_writes(trace)
 
     def _find_deciding_sends(self) -> set[int]:
         """Return the rows that send a deciding message, if only messages decide. The values they write are blamed."""
@@ -72,7 +79,7 @@ class LaneState:
         deciding = self._trace.decided_by if is_last else ()
         lanes: list[list[LaneValue]] = [[] for _ in range(lane_count - len(self.shared))]
         for tracked, style in self._on_nodes:
-            lanes[self._owners[tracked.path[1]]].append(self._lane_value(tracked, style, row, deciding))
+            lanes[self._owners[tracked.owner]].append(self._lane_value(tracked, style, row, deciding))
         for tracked, style in zip(self.shared, self._shared_styles, strict=True):
             lanes.append([self._lane_value(tracked, style, row, deciding)])
         return tuple(map(tuple, lanes))
@@ -84,6 +91,8 @@ class LaneState:
         if row in self._deciding_sends and tracked.changes_at(row):
             return replace(style.lane_value(tracked, row, deciding), is_blamed=True)
         value = style.lane_value(tracked, row, deciding)
+        if not deciding and tracked.changes_at(row) and tracked.deciding_parts(self.last_writes.get(row, ())):
+            return replace(value, is_last_write=True)
         is_transition = self._trace.kind == "step_invariant" and value.is_blamed and tracked.changes_at(row)
         if is_transition and value.kind in ("number", "text"):
             return replace(value, text=f"{tracked.value_at(row - 1)} → {value.text}")
@@ -117,6 +126,17 @@ class LaneState:
             bool(keys) and all(key in self._trace.lanes for key in keys)
         )
 
+    def _sole_writing_party(self, tracked: TrackedVariable) -> str:
+        """Return the `Party` that makes all changes to a variable, or "". Only a party's name has no number."""
+        writers = {step.node for row, step in enumerate(self._trace.steps) if tracked.changes_at(row)}
+        parties = [node for node in self._nodes if writers == {node} and not node[-1:].isdigit()]
+        return parties[0] if parties else ""
+
+    def _party_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:
+        """Split a party's variable into the values that matter. Each forms a group of its own."""
+        groups = (group for leaf in variable.components() or [variable] for group in self._split([leaf]))
+        return [group for group in groups if any(map(self._matters, group))]
+
     def _node_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:
         """Split a per-node variable into groups of values that have the same label, one value per node."""
         entries = [entry for entry in variable.entries() if entry.key in self._owners]
@@ -135,8 +155,7 @@ class LaneState:
                     parts.setdefault(part.label, []).append(part)
         if parts:
             return [smaller for part in parts.values() for smaller in self._split(part)]
-        decides = any(tracked.deciding_parts(self._trace.decided_by) for tracked in group)
-        width = MAX_DECIDING_WIDTH if decides else MAX_VALUE_WIDTH
+        width = MAX_DECIDING_WIDTH if any(map(self._decides, group)) else MAX_VALUE_WIDTH
         is_kept = all(tracked.variable in self._requested or self._fits(tracked, width) for tracked in group)
         return [group] if group and is_kept else []
 
@@ -148,15 +167,23 @@ class LaneState:
 
     def _matters(self, tracked: TrackedVariable) -> bool:
         """Return True if a value changes or decides the verdict."""
-        return tracked.ever_changes or bool(tracked.deciding_parts(self._trace.decided_by))
+        return tracked.ever_changes or self._decides(tracked)
+
+    def _decides(self, tracked: TrackedVariable) -> bool:
+        return bool(tracked.deciding_parts(self._trace.decided_by))
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
         """Choose the requested values, or else those that the property reads, or else those that change."""
         if self._requested:
             return [group for name in self._requested for group in self._per_node.get(name, ())]
         read = [group for name in self._read for group in self._per_node.get(name, ())]
+        read.sort(key=lambda group: not any(map(self._decides, group)))
         chosen = _add_while_room([], read, MAX_NODE_VALUES)
+        # A log's entries are stamped with a `term`, which is hard to follow without the variable of that name.
+        stamps = {name for group in chosen for name in ValueStyle(group, self._nodes).cell_fields}
         others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
+        chosen = _add_while_room(chosen, [group for group in others if group[0].label in stamps], MAX_NODE_VALUES)
+        others = [group for group in others if group not in chosen]
         enums = [group for group in others if self._is_enum(group)]
         if not any(tracked.ever_changes for group in chosen for tracked in group):
             colors = _add_while_room([], enums, 1)
@@ -165,7 +192,8 @@ class LaneState:
         if len(enums) == 1 and not any(map(self._is_enum, chosen)):
             # The only enum is the node's role or phase, and a color takes no space.
             chosen += enums
-        return chosen
+        # A party's variables would otherwise have no lane at all.
+        return _add_while_room(chosen, [g for g in others if g[0].party and g not in chosen], MAX_FALLBACK_VALUES)
 
     def _is_enum(self, group: Sequence[TrackedVariable]) -> bool:
         return is_enum((value for tracked in group for value in tracked.history), self._trace.lanes)
@@ -174,9 +202,9 @@ class LaneState:
         """Pair each value with its style, in declaration order. An enum has priority over a boolean as the color."""
         enums = sorted(filter(self._is_enum, groups), key=lambda group: isinstance(group[0].history[0], bool))
         colors = _add_while_room([], sorted(enums, key=lambda group: not any(v.ever_changes for v in group)), 1)
-        order = list(self._variables)
+        order = [group for name in self._variables for group in self._per_node.get(name, ())]
         styled, used_shades = [], 0
-        for group in sorted(groups, key=lambda group: order.index(group[0].variable)):
+        for group in sorted(groups, key=order.index):
             style = ValueStyle(group, self._nodes, first_shade=used_shades if group in colors else None)
             used_shades += style.shade_count if group in colors else 0
             styled += [(tracked, style) for tracked in group]
@@ -188,8 +216,12 @@ class LaneState:
         """Choose the requested values, those that the property reads, and the other changing ones if they all fit."""
         shared = [name for name in self._variables if name not in self._per_node]
         lanes = list[TrackedVariable]()
-        for name in (name for name in (*self._requested, *self._read) if name in shared):
-            lanes += self._variable_lanes(name, MAX_VARIABLE_LANES - len(lanes))
+        wanted = [name for name in (*self._requested, *self._read) if name in shared]
+        for position, name in enumerate(wanted, 1):
+            # Leave room for the other side of the failing comparison.
+            later = (leaf for other in wanted[position:] for leaf in self._variables[other].leaves())
+            reserved = sum(map(self._decides, later))
+            lanes += self._variable_lanes(name, MAX_VARIABLE_LANES - len(lanes) - reserved)
         skipped = {*self._requested, *self._read, *self._timers()}
         others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
         # A variable that only faults change is a fault budget, and the faults themselves are drawn.
@@ -206,11 +238,14 @@ class LaneState:
         leaves = [leaf for leaf in variable.leaves() if self._matters(leaf)]
         if not leaves and not is_requested and is_blank(variable.history[0]):
             return []
-        deciding = [leaf for leaf in leaves if leaf.deciding_parts(self._trace.decided_by)]
+        deciding = [leaf for leaf in leaves if self._decides(leaf)]
         for lanes in (leaves, [variable], deciding):
             if 0 < len(lanes) <= max(room, is_requested) and all(map(self._fits, lanes)):
                 return lanes
-        return (leaves or [variable]) if is_requested else []
+        if is_requested:
+            return leaves or [variable]
+        # The values that decide the verdict are drawn even if they are wide or there is no room.
+        return [leaf for leaf in deciding if self._fits(leaf, MAX_DECIDING_WIDTH)][:MAX_VARIABLE_LANES]
 
     def _timers(self) -> Iterator[str]:
         """Yield the variables that change on clock ticks, if the diagram shows the time instead."""
@@ -224,7 +259,7 @@ def _add_while_room(
     """Return `chosen` and each further group of values that leaves all of its lanes with at most `limit` values."""
     groups = list(chosen)
     for candidate in candidates:
-        counts = Counter(tracked.path[1] for group in groups for tracked in group)
-        if all(counts[tracked.path[1]] < limit for tracked in candidate):
+        counts = Counter(tracked.owner for group in groups for tracked in group)
+        if all(counts[tracked.owner] < limit for tracked in candidate):
             groups.append(candidate)
     return groups

@@ -36,6 +36,7 @@ class LaneValue:
     diagram. A lane has at most one value of kind "enum", which colors it. In the first row, `is_changed` is set for
     the enum and for values that are not zero or empty. `is_blamed` is set in the last row if the value, or one of its
     `cells`, decides the verdict. If only messages decide it, it is set for the values written when they were sent.
+    `is_last_write` is set in the earlier row that last changed a deciding part of the value.
     """
 
     variable: str
@@ -47,6 +48,7 @@ class LaneValue:
     is_blamed: bool = False
     cell_fields: tuple[str, ...] = ()
     """The record fields that each cell of a sequence shows."""
+    is_last_write: bool = False
 
 
 class ValueStyle:
@@ -60,7 +62,7 @@ class ValueStyle:
         values = [value for row in zip(*(tracked.history for tracked in group), strict=True) for value in row]
         self.kind: ValueKind = "enum" if colors_lane else _kind_of(values, nodes)
         elements = [element for value in values for element in _elements(value)]
-        self._fields = _distinguishing_fields(elements)
+        self.cell_fields = _distinguishing_fields(elements)
         self._nodes = _nodes_like(elements, nodes) if self.kind == "node_set" else []
         keys = [self._cell_parts(element)[0] for element in elements] if self.kind == "sequence" else []
         if colors_lane and isinstance(values[0], bool):
@@ -77,7 +79,7 @@ class ValueStyle:
         is_changed = tracked.changes_at(row) if row else self.kind == "enum" or not is_blank(data)
         inner = tracked.deciding_parts(deciding)
         shade = self._shades[text] if self.kind == "enum" else 0
-        cells, fields = self._cells(data, inner), tuple(self._fields) if self.kind == "sequence" else ()
+        cells, fields = self._cells(data, inner), tuple(self.cell_fields) if self.kind == "sequence" else ()
         return LaneValue(tracked.label, self.kind, text, cells, shade, is_changed, bool(inner), fields)
 
     def _cells(self, data: Data, deciding: Sequence[StatePath]) -> tuple[Cell, ...]:
@@ -97,7 +99,7 @@ class ValueStyle:
         )
 
     def _cell_parts(self, element: Data) -> list[str]:
-        return [format_value(element[name]) for name in self._fields] or [format_value(element)]
+        return [format_value(element[name]) for name in self.cell_fields] or [format_value(element)]
 
 
 def _member_shades(members: Iterable[str], initial: str) -> dict[str, int]:

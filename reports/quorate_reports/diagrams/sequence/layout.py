@@ -235,6 +235,8 @@ class _LayoutPass:
                 self.shapes += link(x, self.lane_xs[other], y, is_write=other not in row.partners)
         if row.lane is not None:
             top = min(arrivals, default=y)
+            if row.is_last_write:
+                self.shapes.append(Rect("last-write", x - 8, top - 8, 16, y - top + 16, 8))
             self.shapes.append(Rect(f"mark {row.highlight}", x - 5, top - 5, 10, y - top + 10, 5))
         return y
 

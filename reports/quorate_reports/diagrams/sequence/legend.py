@@ -8,6 +8,7 @@ from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, st
 from quorate_reports.diagrams.sequence.diagram import IDLE_CALL, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
+from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, framed, paragraph
 from quorate_reports.text.values import printable
 
@@ -73,6 +74,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
         yield framed(paragraph("◆", SAMPLE_WIDTH, "inverse"), "milestone"), "milestone"
     if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
+    if any(row.is_last_write for row in rows):
+        yield _swatch("last-write"), LAST_WRITE
 
 
 def _line(shapes: Sequence[Shape]) -> ShapeBlock:

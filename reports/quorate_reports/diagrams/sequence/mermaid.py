@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.text_values import blame_mark, drawn_values
 
 ARROW_SYNTAX = {
@@ -104,6 +105,8 @@ class _MermaidWriter:
             label = escape_mermaid(row.short_call + remark)
             yield f"{self._lane_id(row.lane)}{arrow}{self._lane_id(row.callee)}: {label}"
         yield from self._value_notes(number)
+        if row.is_last_write:
+            yield f"Note over {self._note_lanes(row)}: {LAST_WRITE}"
         for milestone in row.milestones:
             lane = self.diagram.named_lane(milestone)
             lanes = self._all_lanes() if lane is None else self._lane_id(lane)

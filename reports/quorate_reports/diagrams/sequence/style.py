@@ -9,7 +9,7 @@ BASE_CSS = f"""
 .q .sans {{ font-family: {FONT}; }} .q .claim {{ font-size: 17px; font-weight: 600; }} .q .doc {{ font-size: 14px; }}
 .q .head, .q .new, .q .step, .q .inverse, .q .fate {{ font-weight: 600; }}
 .q path {{ fill: none; }} .q .box, .q .wire, .q .cut, .q .tip, .q .dot, .q .link {{ stroke-width: 1.3; }}
-.q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart {{ stroke-width: 1.6; }}
+.q .loop, .q .cross, .q .frame {{ stroke-width: 2; }} .q .stop, .q .apart, .q .last-write {{ stroke-width: 1.6; }}
 .q text.kind {{ font-style: italic; }}
 .q .band {{ fill-opacity: 0.09; }}
 .q .down {{ stroke-dasharray: 2 3; }} .q .apart, .q .cut {{ stroke-dasharray: 6 4; }}
@@ -47,6 +47,7 @@ def _theme_css(p: Palette) -> str:
 .q .band.bad, .q text.bad, .q .mark.bad, .q .blamed, .q .fate.lost {{ fill: {p.bad}; }}
 .q .band.good, .q text.good, .q .mark.good, .q.witness .blamed {{ fill: {p.good}; }}
 .q .frame {{ fill: {p.bad_fill}; stroke: {p.bad}; }} .q.witness .frame {{ fill: {p.good_fill}; stroke: {p.good}; }}
+.q .last-write {{ fill: {p.ground}; stroke: {p.bad}; }} .q.witness .last-write {{ stroke: {p.good}; }}
 .q .loop, .q .cross, .q .lost .wire, .q .wire.lost {{ stroke: {p.bad}; }}
 {_shade_css(p)}"""
 

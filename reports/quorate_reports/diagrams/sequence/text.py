@@ -14,6 +14,7 @@ from quorate_reports.diagrams.sequence.diagram import (
     SequenceDiagram,
     build_diagram,
 )
+from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.text_values import (
     Placement,
     blame_mark,
@@ -148,7 +149,8 @@ class _TextDiagramWriter:
         placements = []
         for lane, text, value in self.values[number]:
             x = self.lane_xs[lane] + 2
-            style = (GOOD if self.diagram.is_witness else BAD) if value.is_blamed else "" if value.is_changed else DIM
+            is_marked = value.is_blamed or value.is_last_write
+            style = (GOOD if self.diagram.is_witness else BAD) if is_marked else "" if value.is_changed else DIM
             pieces = split_at_width(text, max(MIN_VALUE_WIDTH, self.page.width - x))
             placements += [(min(x, self.page.width - text_width(pieces[0])), piece, style) for piece in pieces]
         return placements
@@ -168,6 +170,7 @@ class _TextDiagramWriter:
         # The messages that were in flight from the start have no step that sends them.
         initial = self.diagram.undelivered_arrows.get(None, ()) if number == 0 else ()
         remarks += [f"{arrow.full_text} is {arrow.outcome}" for arrow in initial if arrow.outcome]
+        remarks += [LAST_WRITE] * row.is_last_write
         entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
         entries += [change_spans(change) for change in row.changes]
         entries += [variable_spans(line) for _, lines in row.state for line in lines]

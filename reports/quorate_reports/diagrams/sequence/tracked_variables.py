@@ -16,13 +16,15 @@ from quorate_reports.text.values import format_value, printable
 class TrackedVariable:
     """A variable or a component of one, such as `charges` or `role[s1]`, with its value in each row.
 
-    `own_label` replaces `name` on a lane that already identifies the node: `role`.
+    `own_label` replaces `name` on a lane that already identifies the node: `role`. `party` is the node that owns a
+    variable which is not indexed by nodes.
     """
 
     path: StatePath
     name: str
     history: tuple[Data, ...]
     own_label: str = ""
+    party: str = ""
 
     @cached_property
     def values(self) -> tuple[str, ...]:
@@ -32,6 +34,11 @@ class TrackedVariable:
     @property
     def label(self) -> str:
         return self.own_label or self.name
+
+    @property
+    def owner(self) -> str:
+        """The node or actor on whose lane a per-node value is drawn."""
+        return self.party or self.path[1]
 
     @property
     def ever_changes(self) -> bool:
@@ -46,6 +53,7 @@ class TrackedVariable:
                 self.name + suffix,
                 tuple(row.get((key, suffix)) for row in rows),
                 self.own_label and self.own_label + suffix,
+                self.party,
             )
             for key, suffix in dict.fromkeys(entry for row in rows for entry in row)
         ]

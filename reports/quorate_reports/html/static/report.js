@@ -17,6 +17,7 @@ class Stepper {
     this.output = section.querySelector("output");
     this.status = section.querySelector("[role=status]");
     this.drawing = section.querySelector(".drawing");
+    this.timeline = section.querySelector(".timeline");
     this.loop = "loop" in section.dataset ? Number(section.dataset.loop) : null;
     this.returns = "returns" in section.dataset;
     this.rounds = 0;
@@ -46,7 +47,10 @@ class Stepper {
     section.querySelector("input[type=search]").addEventListener("input", () => this.filter());
     section.querySelector("[data-only-changed]").addEventListener("change", () => this.filter());
     section.querySelector("[data-copy-state]").addEventListener("click", () => this.copy());
-    addEventListener("resize", () => this.arrange());
+    addEventListener("resize", () => { this.arrange(); this.mark(); });
+    for (const entry of this.timeline.querySelectorAll("[data-entry]")) {
+      entry.addEventListener("click", () => this.show(Number(entry.dataset.entry), true));
+    }
     this.drawing.addEventListener("click", (event) => this.choose(event.clientY));
   }
 
@@ -56,7 +60,13 @@ class Stepper {
     return root ? [...root.querySelectorAll("[data-row]")] : [];
   }
 
+  // On a narrow screen, the timeline replaces the diagram.
+  overview() {
+    return this.timeline.offsetParent ? this.timeline : this.drawing;
+  }
+
   currentRow() {
+    if (this.overview() === this.timeline) return this.timeline.querySelector(`[data-entry="${this.index}"]`);
     return this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
   }
 
@@ -109,6 +119,10 @@ class Stepper {
   mark() {
     const row = this.currentRow();
     if (!row) return;
+    if (this.overview() === this.timeline) {
+      this.timeline.querySelector("[aria-current]")?.removeAttribute("aria-current");
+      return row.setAttribute("aria-current", "step");
+    }
     const box = row.getBBox();
     if (!this.band) {
       this.band = document.createElementNS("http://www.w3.org/2000/svg", "rect");
@@ -130,7 +144,7 @@ class Stepper {
     split.classList.add("stepping");
     split.style.setProperty("--step-height", `${this.steps[0].parentElement.offsetHeight}px`);
     const row = this.currentRow();
-    if (!row || this.drawing.getBoundingClientRect().bottom < innerHeight / 2) return;
+    if (!row || this.overview().getBoundingClientRect().bottom < innerHeight / 2) return;
     const { top, bottom } = row.getBoundingClientRect();
     const margin = 72; // more than the height of the sticky controls
     const limit = innerHeight * (split.matches(".two-columns") ? 0.95 : 0.6); // above the sticky step

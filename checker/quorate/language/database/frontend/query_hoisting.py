@@ -70,6 +70,7 @@ class QueryHoister(ast.NodeTransformer):
             case ast.Call() if self.helpers.resolve(node) is not None:
                 self._check_unconditional(node, "a helper with a query")
                 name = self.helpers.result_name(node)
+                self.results.sources[name] = ast.unparse(node)
                 self.hoisted += self.inline(node, name)
                 return ast.copy_location(ast.Name(name, ast.Load()), node)
         query = parser.parse(node) if isinstance(node, ast.Call) else None

@@ -17,6 +17,8 @@ class QueryResults:
 
     def __init__(self, parser: QueryParser) -> None:
         self.parser, self.temp_count = parser, 0
+        self.sources: dict[str, str] = {}
+        """The source text of the call whose result each generated local holds."""
         self.stale: set[str] = set()
         """The locals that hold a row read in a transaction that has ended."""
 
@@ -70,6 +72,7 @@ class QueryResults:
         """Return an assignment of a query's result to a fresh temporary, and an expression that reads it."""
         self.temp_count += 1
         name = f"answer{self.temp_count}_"
+        self.sources[name] = ast.unparse(call)
         assignment = ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], call), call)
         self.declare_result(name, query, assignment)
         return ast.fix_missing_locations(assignment), ast.copy_location(ast.Name(name, ast.Load()), call)

@@ -1,0 +1,70 @@
+"""The role of each node type in a trace: a participant, which takes steps, or data such as keys and values."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from quorate.data.nouns import name_words
+from quorate.data.trace import RECIPIENT_FIELDS
+from quorate.language.actions import Action
+from quorate.language.model import Model
+from quorate.language.types import MapType, NetworkType, NodeType, OptionType, Type, node_types
+
+DATA_WORDS = ("key", "value", "val", "row", "item", "record")
+"""The last words of type names that denote data. Only its name distinguishes `expire(key)` from `time_out(server)`."""
+
+
+def participant_types(model: Model) -> list[NodeType]:
+    """Return the node types that act, in declaration order.
+
+    These are the parties, the endpoints of messages (`src`, `dst`), the clients of a database, and the subject of each
+    action: its first argument whose type indexes a variable. If only parties qualify, the subject need not index one.
+    `Node(data=...)` overrides this inference.
+    """
+    declared = [kind for kind in node_types(model.types.values()) if _declared_as_data(model, kind) is not True]
+    known = [*_endpoint_types(model), *map(model._resolver.type, getattr(type(model), "_client_types", ()))]
+    acting = [kind for kind in declared if kind.is_party or kind in known or _declared_as_data(model, kind) is False]
+    candidates = [kind for kind in declared if kind in acting or not is_data(model, kind)]
+    keys = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
+    subjects = _subject_types(model, [kind for kind in candidates if kind in acting or kind in keys])
+    if all(kind.is_party for kind in (*acting, *subjects)):
+        subjects = _subject_types(model, candidates)
+    return [kind for kind in declared if kind in acting or kind in subjects]
+
+
+def is_data(model: Model, kind: Type) -> bool:
+    """Return True if a type is declared as data or, failing a declaration, is named like data."""
+    declared = _declared_as_data(model, kind)
+    if declared is not None:
+        return declared
+    return name_words(kind.name or "")[-1].lower().removesuffix("s") in DATA_WORDS
+
+
+def _declared_as_data(model: Model, kind: Type) -> bool | None:
+    """Return the `data` argument of a type's declaration. It is not part of the type, which stored searches record."""
+    return getattr(model._declared.get(kind.name or ""), "is_data", None)
+
+
+def _subject_types(model: Model, candidates: list[NodeType]) -> list[NodeType]:
+    """Return, for each action, the first of `candidates` among its recipients and arguments."""
+    subjects = []
+    for action in model.actions:
+        kinds = () if action.kind == "init" else (*_recipient_types(action), *action.arguments.values())
+        subjects += [kind for kind in kinds if isinstance(kind, NodeType) and kind in candidates][:1]
+    return subjects
+
+
+def _recipient_types(action: Action) -> Iterator[Type]:
+    for message in () if action.message is None else action.message.options:
+        yield from (kind for name, kind in message.fields.items() if name in RECIPIENT_FIELDS)
+
+
+def _endpoint_types(model: Model) -> Iterator[Type]:
+    """Yield the types of the `src` and `dst` fields of all messages."""
+    for network in model.variables.values():
+        if isinstance(network, NetworkType):
+            for message in network.messages:
+                for end in ("src", "dst"):
+                    kind = message.fields.get(end)
+                    if kind is not None:
+                        yield kind.of if isinstance(kind, OptionType) else kind

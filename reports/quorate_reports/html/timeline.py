@@ -1,0 +1,66 @@
+"""A sequence diagram as a single column of steps, for screens that are too narrow for its lanes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.lane_values import LaneValue
+from quorate_reports.diagrams.sequence.text_values import drawn_values
+from quorate_reports.text.values import Change
+
+
+@dataclass(frozen=True)
+class TimelineEntry:
+    """Template data for one row of a diagram.
+
+    `actors` names the lanes of the step: "s1", or "s1 → s2" for a call or a delivery. `values` holds, by lane name, the
+    text and the CSS class of each value that the row draws. `changes` are those that no lane shows.
+    """
+
+    label: str
+    actors: str
+    call: str
+    highlight: str
+    is_last_write: bool
+    messages: tuple[str, ...]
+    values: dict[str, list[tuple[str, str]]]
+    changes: tuple[Change, ...]
+    milestones: tuple[str, ...]
+
+
+def build_timeline(diagram: SequenceDiagram) -> tuple[TimelineEntry, ...]:
+    return tuple(_build_entry(diagram, number) for number in range(len(diagram.rows)))
+
+
+def _build_entry(diagram: SequenceDiagram, number: int) -> TimelineEntry:
+    row = diagram.rows[number]
+    incoming = diagram.incoming_arrows.get(number, ())
+    senders = [arrow.source for arrow in incoming if arrow.status != "read"][:1]
+    lanes = dict.fromkeys(lane for lane in (*senders, row.lane, *row.partners) if lane is not None)
+    messages = [f"{'reads' if arrow.status == 'read' else 'takes'} {arrow.label}" for arrow in incoming]
+    for arrow in diagram.arrows:
+        if arrow.start == number:
+            addressee = "" if arrow.target is None or arrow.status == "read" else diagram.lanes[arrow.target].name
+            outcome = f" ({arrow.outcome})" if arrow.outcome else ""
+            messages.append(f"sends {arrow.label}{addressee and f' to {addressee}'}{outcome}")
+    values = dict[str, list[tuple[str, str]]]()
+    for lane, text, value in drawn_values(diagram, number):
+        values.setdefault(diagram.lanes[lane].name, []).append((text, _value_class(value)))
+    return TimelineEntry(
+        label=row.label,
+        actors=" → ".join(diagram.lanes[lane].name for lane in lanes),
+        call=row.short_call,
+        highlight=row.highlight,
+        is_last_write=row.is_last_write,
+        messages=tuple(dict.fromkeys(messages)),
+        values=values,
+        changes=row.changes,
+        milestones=row.milestones,
+    )
+
+
+def _value_class(value: LaneValue) -> str:
+    if value.is_blamed:
+        return "blamed"
+    return "last-write" if value.is_last_write else ""
