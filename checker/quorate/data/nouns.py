@@ -26,7 +26,7 @@ def name_words(name: str) -> list[str]:
 def with_article(phrase: str) -> str:
     """Precede a phrase with "a" or "an", according to the pronunciation of its first word."""
     word = name_words(phrase)[0]
-    is_spelled = len(word) == 1 or (word.isupper() and len(word) <= 3)
+    is_spelled = len(word) == 1 or (word.isupper() and (len(word) <= 3 or not re.search("[AEIOU]", word)))
     is_vowel = word[:1].upper() in VOWEL_LETTER_NAMES if is_spelled else VOWEL_SOUND.match(word)
     return f"{'an' if is_vowel else 'a'} {phrase}"
 

@@ -9,6 +9,7 @@ a map is `{"#map": [[key, value], ...]}`, a record is a dict of its fields, and 
 from __future__ import annotations
 
 import builtins
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -69,6 +70,16 @@ class StepData:
     milestones: tuple[str, ...] = ()
     bystanders: tuple[str, ...] = ()
     """The other nodes among the arguments whose state the step neither reads nor writes, if it involves no message."""
+    condition: str = ""
+    """The condition of the step's SELECT, such as "id=i1"."""
+
+    @property
+    def full_title(self) -> str:
+        """The `title` with the `condition`: "SELECT items WHERE id=i1 → stock=1"."""
+        heading = re.search(r"SELECT (COUNT )?\w+", self.title) if self.condition else None
+        if heading is None:
+            return self.title
+        return f"{self.title[: heading.end()]} WHERE {self.condition}{self.title[heading.end() :]}"
 
 
 @dataclass(frozen=True)
@@ -157,6 +168,8 @@ class Trace(Renderable, Sequence["Step"]):
     hidden: tuple[str, ...] = ()
     unhandled: tuple[UnhandledMessage, ...] = ()
     diagram_variables: tuple[str, ...] = ()
+    parties: tuple[str, ...] = ()
+    """The `lanes` that are declared with `Party`."""
     data_nodes: tuple[str, ...] = ()
     """The nodes that are known to be data, such as keys, and therefore never take a step."""
     bound_counters: tuple[str, ...] = ()

@@ -12,6 +12,8 @@ from quorate.language.types import MapType, NetworkType, NodeType, OptionType, T
 
 DATA_WORDS = ("key", "value", "val", "row", "item", "record")
 """The last words of type names that denote data. Only its name distinguishes `expire(key)` from `time_out(server)`."""
+CALLEE_WORDS = ("server", "replica", "acceptor", "node", "peer", "follower", "backup", "broker", "service", "host")
+"""The last words of type names that denote participants, even if they are only called: `ask(client, server)`."""
 
 
 def participant_types(model: Model) -> list[NodeType]:
@@ -19,7 +21,7 @@ def participant_types(model: Model) -> list[NodeType]:
 
     These are the parties, the endpoints of messages (`src`, `dst`), the clients of a database, and the subject of each
     action: its first argument whose type indexes a variable. If only parties qualify, the subject need not index one.
-    `Node(data=...)` overrides this inference.
+    The type's name decides where that is ambiguous, and `Node(data=...)` overrides the inference.
     """
     declared = [kind for kind in node_types(model.types.values()) if _declared_as_data(model, kind) is not True]
     known = [*_endpoint_types(model), *map(model._resolver.type, getattr(type(model), "_client_types", ()))]
@@ -29,7 +31,9 @@ def participant_types(model: Model) -> list[NodeType]:
     subjects = _subject_types(model, [kind for kind in candidates if kind in acting or kind in keys])
     if all(kind.is_party for kind in (*acting, *subjects)):
         subjects = _subject_types(model, candidates)
-    return [kind for kind in declared if kind in acting or kind in subjects]
+    arguments = [kind for action in model.actions for kind in action.arguments.values()]
+    callees = [kind for kind in keys if kind in arguments and _last_word(kind) in CALLEE_WORDS]
+    return [kind for kind in declared if kind in (*acting, *subjects, *callees)]
 
 
 def is_data(model: Model, kind: Type) -> bool:
@@ -37,7 +41,11 @@ def is_data(model: Model, kind: Type) -> bool:
     declared = _declared_as_data(model, kind)
     if declared is not None:
         return declared
-    return name_words(kind.name or "")[-1].lower().removesuffix("s") in DATA_WORDS
+    return _last_word(kind) in DATA_WORDS
+
+
+def _last_word(kind: Type) -> str:
+    return name_words(kind.name or "")[-1].lower().removesuffix("s")
 
 
 def _declared_as_data(model: Model, kind: Type) -> bool | None:

@@ -20,8 +20,8 @@ from quorate.execution.node_roles import is_data, participant_types
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason, with_explanation
+from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
-from quorate.execution.statement_titles import statement_title
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
 from quorate.language.model import Model
@@ -67,8 +67,9 @@ class Participants:
             failure="duplication" if failure == "repeat" else failure,
             is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=title_in_trace(statement_title(self._model, step), node, step.action, chosen)
+            title=title_in_trace(with_source_names(self._model, step.action, step.title), node, step.action, chosen)
             or step_labels(self._model).get(step.action, ""),
+            condition=select_condition(step),
         )
 
     def trace(
@@ -92,7 +93,8 @@ class Participants:
         if fault is not None and (method := transaction_of(self._model, fault.action)):
             fault = replace(fault, transaction=method, title=with_source_names(self._model, fault.action, fault.title))
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
-        trace = replace(trace, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
+        parties = tuple(self._node_name(kind.unrank(0)) for kind in self._types if kind.is_party)
+        trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_milestones(

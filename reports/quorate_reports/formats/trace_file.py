@@ -49,6 +49,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
         **({"diagram_variables": list(trace.diagram_variables)} if trace.diagram_variables else {}),
+        **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
         **({"bound_counters": list(trace.bound_counters)} if trace.bound_counters else {}),
     }
@@ -100,6 +101,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "hidden": read_unique_names(data, "hidden"),
         "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
         "diagram_variables": read_unique_names(data, "diagram_variables"),
+        "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
         "bound_counters": read_unique_names(data, "bound_counters"),
     }
@@ -117,6 +119,7 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
         "is_tick": step.is_tick,
         "is_guess": step.is_guess,
         **({"title": step.title} if step.title else {}),
+        **({"condition": step.condition} if step.condition else {}),
         **({"read": list(step.read)} if step.read else {}),
         **({"actor": step.actor} if step.actor else {}),
         **({"milestones": list(step.milestones)} if step.milestones else {}),
@@ -233,6 +236,7 @@ def _step_from_data(data: Any, index: int) -> StepData:
             read=tuple(_require_message(item, "read") for item in read_field(data, "read", list, optional=True) or ()),
             actor=read_field(data, "actor", str, optional=True) or "",
             milestones=read_strings(data, "milestones"),
+            condition=read_field(data, "condition", str, optional=True) or "",
             bystanders=read_strings(data, "bystanders"),
             title=read_field(data, "title", str, optional=True) or "",
         )

@@ -51,7 +51,7 @@ def format_short_call(name: str, arguments: Mapping[str, Data]) -> str:
 def format_step(step: StepData) -> str:
     """Format a step as its node and custom title or, if it has no title, as its action call."""
     if step.title:
-        return f"{printable(step.node)}: {printable(step.title)}" if step.node else printable(step.title)
+        return f"{printable(step.node)}: {printable(step.full_title)}" if step.node else printable(step.full_title)
     return format_short_call(step.action or "?", step.arguments)
 
 

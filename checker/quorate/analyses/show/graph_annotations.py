@@ -62,7 +62,7 @@ class GraphAnnotations:
         for index, step in zip(self._step_indices(trace, numbers), trace.steps[1:], strict=True):
             self.step_flags[index].add("trace")
             if step.title:
-                self.step_titles[index] = f"{step.node}: {step.title}" if step.node else step.title
+                self.step_titles[index] = f"{step.node}: {step.full_title}" if step.node else step.full_title
         if trace.kind == "deadlock":
             self._mark_violating(numbers[-1], "deadlock")
         if trace.loop is not None or trace.kind == "recoverable":

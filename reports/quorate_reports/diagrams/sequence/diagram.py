@@ -336,7 +336,7 @@ class _DiagramBuilder:
         others = tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane)
         # The nodes in a titled step, such as a database statement, are usually keys rather than callees.
         is_call = len(others) == 1 and step.node in self.node_lanes and not (step.failure or step.title)
-        name = printable(step.title or step.action or "?")
+        name = printable(step.full_title or step.action or "?")
         return DiagramRow(
             label=str(number),
             lane=lane,

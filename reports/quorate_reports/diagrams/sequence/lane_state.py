@@ -127,9 +127,9 @@ class LaneState:
         )
 
     def _sole_writing_party(self, tracked: TrackedVariable) -> str:
-        """Return the `Party` that makes all changes to a variable, or "". Only a party's name has no number."""
+        """Return the `Party` that makes all changes to a variable, or "" if there is none."""
         writers = {step.node for row, step in enumerate(self._trace.steps) if tracked.changes_at(row)}
-        parties = [node for node in self._nodes if writers == {node} and not node[-1:].isdigit()]
+        parties = [node for node in self._nodes if writers == {node} and node in self._trace.parties]
         return parties[0] if parties else ""
 
     def _party_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:

@@ -409,6 +409,8 @@ def test_a_relation_between_parameters_is_part_of_the_scope():
         (ProofScope((ParameterRange("nodes", 1, 9, True, True),)), "for 1 to 9 nodes"),
         (ProofScope((ParameterRange("Worker", 5, None, True, True),)), "for 5 or more workers"),
         (ProofScope((ParameterRange("N", 1, None, True),)), "for any number of N nodes"),
+        (ProofScope((ParameterRange("n", 1, None, True),)), "for any n"),
+        (ProofScope((ParameterRange("num_servers", 1, None, True),)), "for any number of servers"),
     ],
 )
 def test_scope_wording(scope, text):

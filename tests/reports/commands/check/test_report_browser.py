@@ -204,25 +204,26 @@ def long_report(folder, violated, trace, lanes):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("lanes", [2, 9])
-def test_diagram_is_not_clipped_on_a_desk_and_starts_on_the_first_phone_screen(visit, tmp_path, violated, trace, lanes):
+def test_diagram_is_not_clipped_on_a_desk_and_a_phone_shows_the_failing_step(visit, tmp_path, violated, trace, lanes):
     page = visit(long_report(tmp_path, violated, trace, lanes), viewport=DESK)
     drawing = page.locator(".drawing")
     assert drawing.evaluate("e => [e.scrollWidth - e.clientWidth, e.scrollHeight - e.clientHeight]") == [0, 0]
     page.set_viewport_size(PHONE)
     expect(page.locator(".two-columns")).to_have_count(0)
-    assert drawing.bounding_box()["y"] < PHONE["height"] * 2 / 3
+    expect(page.locator(".timeline .ends").first).to_be_in_viewport(ratio=1)
+    assert page.locator(".timeline").evaluate("e => e.scrollWidth - e.clientWidth") == 0
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("size", [DESK, PHONE])
-def test_stepping_keeps_the_current_row_and_the_controls_in_view(visit, tmp_path, violated, trace, size):
+@pytest.mark.parametrize(("size", "row"), [(DESK, "data-row"), (PHONE, "data-entry")])
+def test_stepping_keeps_the_current_row_and_the_controls_in_view(visit, tmp_path, violated, trace, size, row):
     page = visit(long_report(tmp_path, violated, trace, 2), viewport=size)
     assert page.evaluate("scrollY") == 0
     page.keyboard.press("ArrowLeft")
-    expect(page.locator('.drawing [data-row="39"]')).to_be_in_viewport()
+    expect(page.locator(f'[{row}="39"]')).to_be_in_viewport()
     expect(page.get_by_role("slider")).to_be_in_viewport()
     page.get_by_role("slider").press("Home")
-    expect(page.locator('.drawing [data-row="0"]')).to_be_in_viewport()
+    expect(page.locator(f'[{row}="0"]')).to_be_in_viewport()
     expect(page.locator('.step[data-index="0"] h3')).to_be_in_viewport()
 
 
