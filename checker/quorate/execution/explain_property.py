@@ -250,12 +250,16 @@ class Explainer:
         """Explain a quantifier by the binding that decides it. Its filters are parts of the violation too."""
         shown = {name: show_value(value) for name, value in binding.items()}
         inner = {**env, **binding}
-        body = self.explain(node.elt, inner, with_loop_sources(printer.with_names(shown), node.generators, inner))
-        reason = Reason("", bindings=tuple(shown.items()), parts=(body,))
+        located = with_loop_sources(printer.with_names(shown), node.generators, inner)
+        body = self.explain(node.elt, inner, located)
+        tests = [test for generator in node.generators for test in generator.ifs]
+        # In `any(True for row in rows if ...)`, which a database query becomes, the filters decide.
+        deciding = tests if isinstance(node.elt, ast.Constant) else ()
+        reads = tuple(path for test in deciding for path in find_reads(test, inner, located))
+        reason = Reason("", bindings=tuple(shown.items()), parts=(body,), reads=reads)
         if not self.is_property:
             return reason
         members = membership_parts(node, inner, printer.with_names(shown))
-        tests = (test for generator in node.generators for test in generator.ifs)
         filters = (self._explain_with(binding, test, env, printer).evidence for test in tests)
         return replace(reason, evidence=Evidence.combine((Evidence(members, binding), *filters, body.evidence)))
 

@@ -192,6 +192,10 @@ class Cluster(Model):
         return all(entry == self.cached[i] for i in self.Server for entry in self.log[i])
 
     @invariant
+    def through_a_filter(self):
+        return not any(True for i in self.Server for entry in self.log[i] if entry != self.cached[i])
+
+    @invariant
     def through_a_loop(self):
         for i in self.Server:
             for entry in self.log[i]:
@@ -213,9 +217,9 @@ class Cluster(Model):
         return sum(self.cached.values()) == self.changed
 
 
-@pytest.mark.parametrize("name", ["through_helpers", "through_a_generator", "through_a_loop", "through_locals"])
-def test_both_sides_decide_however_they_are_read(name):
-    trace = trace_of(Cluster(), "change s1 s2", violates=name)
+@pytest.mark.parametrize("way", ["helpers", "a_generator", "a_filter", "a_loop", "locals"])
+def test_both_sides_decide_however_they_are_read(way):
+    trace = trace_of(Cluster(), "change s1 s2", violates=f"through_{way}")
     assert set(trace.decided_by) == {("cached", "s1"), ("log", "s1", "0")}
 
 
