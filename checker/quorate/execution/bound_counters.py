@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import FunctionType
 
 from quorate.compiler.source import SourceCache
@@ -21,9 +21,9 @@ def bound_counters(model: Model) -> tuple[str, ...]:
     only to compare them with a limit in a guard or constraint."""
     uses = defaultdict[str, set[str]](set)
     sources = SourceCache()
-    constraints = [constraint.predicate for constraint in model.constraints()]
+    constraints: list[Callable[..., object]] = [constraint.predicate for constraint in model.constraints()]
     try:
-        for function in (*_step_functions(model), *constraints):
+        for function in [*_step_functions(model), *constraints]:
             for name, use in _variable_uses(model, sources.function(function).tree, function in constraints):
                 uses[name].add(use)
     except LoadError:
