@@ -128,6 +128,8 @@ class Participants:
         if not others or data.received is not None or data.sent:
             return ()
         accessed = accessed_nodes(self._model, before, step)
+        if accessed is None:
+            return ()
         return tuple(dict.fromkeys(self._node_name(node) for node in others if node not in accessed))
 
     def _unhandled(self, final_states: Sequence[State]) -> Iterator[UnhandledMessage]:

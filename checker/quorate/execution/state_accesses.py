@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, Self, TypeAlias
 
+from quorate.language.actions import StepDisabled, StepPruned
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import Compound, MapType, MapValue, NodeType, NodeValue, SeqValue, SetType
@@ -29,8 +30,9 @@ def recording_accesses(views: Iterable[Model]) -> Iterator[list[Access]]:
             vars(view)["_working"] = working
 
 
-def accessed_nodes(model: Model, before: State, step: Transition) -> set[NodeValue]:
-    """Return the nodes whose state a step reads or writes. The step must not receive a message.
+def accessed_nodes(model: Model, before: State, step: Transition) -> set[NodeValue] | None:
+    """Return the nodes whose state a step reads or writes, or None if the step cannot be repeated, as when
+    it was taken with its guards or bounds ignored. The step must not receive a message.
 
     A map entry belongs to the first node of each type on its path, so `next_index[i][j]` is state of `i` alone.
     Membership in a variable that is a set of nodes is state of the member.
@@ -38,7 +40,10 @@ def accessed_nodes(model: Model, before: State, step: Transition) -> set[NodeVal
     action = next(action for action in model.actions if action.name == step.action)
     view = model._begin_step(before, step.arguments)
     with recording_accesses([view]) as accesses:
-        action.body(view, **step.arguments)
+        try:
+            action.body(view, **step.arguments)
+        except (StepDisabled, StepPruned):
+            return None
     nodes = set[NodeValue]()
     for name, *keys in accesses:
         if isinstance(model.variables[name], MapType):

@@ -31,6 +31,7 @@ from quorate.execution.bound_counters import bound_counters
 from quorate.execution.explain_property import explain_property
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.language.actions import ignoring_bounds
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.formats.trace_file import trace_from_data, trace_to_json
 from quorate_reports.html.traces import trace_to_html
@@ -172,7 +173,7 @@ class Cluster(Model):
 
     @action(i=Server, j=Server)
     def inform(self, i, j):
-        within(self.epoch < 2)
+        within(self.epoch < 1)
         self.cached[i] = self.epoch
         self.epoch += 1
         self.informed.add(j)
@@ -232,6 +233,15 @@ def test_only_a_node_whose_state_is_read_or_written_is_called():
     rows = build_diagram(trace_of(Cluster(), "change s1 s2", "ask s1 s2", "reset s1 s2", "inform s1 s2")).rows[1:]
     assert [row.callee for row in rows] == [None, 1, 1, 1]
     assert (rows[0].partners, rows[0].short_call) == ((), "change(j=s2)")
+
+
+def test_a_step_beyond_the_bounds_is_drawn():
+    model = Cluster()
+    run = Execution(model.initial_states()[0])
+    with ignoring_bounds():
+        for _ in range(2):
+            run = run.extended([*model.transitions(run.last_state, only="inform")][1])
+    assert len(build_diagram(Participants(model).trace("run", None, run)).rows) == 3
 
 
 def test_a_counter_that_only_guards_read_has_no_lane():
