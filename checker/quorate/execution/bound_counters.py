@@ -37,7 +37,7 @@ def bound_counters(model: Model) -> tuple[str, ...]:
     )
 
 
-def _step_functions(model: Model) -> list[FunctionType]:
+def _step_functions(model: Model) -> list[Callable[..., object]]:
     """Return the bodies of a model's actions, and the methods that they may call."""
     members = [member for base in model._declaring_classes() if base is not Model for member in vars(base).values()]
     members += [action.body for action in model.actions]

@@ -152,12 +152,13 @@ class Explainer:
         comprehension, bindings = counted
         self.binding_budget -= len(bindings)
         tests = [comprehension.elt, *(test for generator in comprehension.generators for test in generator.ifs)]
-        return [
-            self._explain_with(binding, test, env, printer)
-            for binding in bindings
-            for test in tests
-            if try_eval(test, {**env, **binding}) is True
-        ]
+        reasons = list[Reason]()
+        for binding in bindings:
+            inner = {**env, **binding}
+            shown = {name: show_value(value) for name, value in binding.items()}
+            located = with_loop_sources(printer.with_names(shown), comprehension.generators, inner)
+            reasons += (self.explain(test, inner, located) for test in tests if try_eval(test, inner) is True)
+        return reasons
 
     def _explain_with(
         self, binding: dict[str, Any], node: ast.expr, env: dict[str, Any], printer: SourcePrinter

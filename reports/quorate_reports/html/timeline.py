@@ -38,7 +38,7 @@ def _build_entry(diagram: SequenceDiagram, number: int) -> TimelineEntry:
     incoming = diagram.incoming_arrows.get(number, ())
     senders = [arrow.source for arrow in incoming if arrow.status != "read"][:1]
     lanes = dict.fromkeys(lane for lane in (*senders, row.lane, *row.partners) if lane is not None)
-    messages = [f"{'reads' if arrow.status == 'read' else 'takes'} {arrow.label}" for arrow in incoming]
+    messages = [f"{'reads' if arrow.status == 'read' else 'receives'} {arrow.label}" for arrow in incoming]
     for arrow in diagram.arrows:
         if arrow.start == number:
             addressee = "" if arrow.target is None or arrow.status == "read" else diagram.lanes[arrow.target].name
@@ -47,9 +47,11 @@ def _build_entry(diagram: SequenceDiagram, number: int) -> TimelineEntry:
     values = dict[str, list[tuple[str, str]]]()
     for lane, text, value in drawn_values(diagram, number):
         values.setdefault(diagram.lanes[lane].name, []).append((text, _value_class(value)))
+    actors = " → ".join(diagram.lanes[lane].name for lane in lanes)
     return TimelineEntry(
         label=row.label,
-        actors=" → ".join(diagram.lanes[lane].name for lane in lanes),
+        # The lane of a step that runs on no node may be named after its action.
+        actors="" if actors == row.action else actors,
         call=row.short_call,
         highlight=row.highlight,
         is_last_write=row.is_last_write,

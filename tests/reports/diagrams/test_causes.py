@@ -197,6 +197,10 @@ class Cluster(Model):
         return not any(True for i in self.Server for entry in self.log[i] if entry != self.cached[i])
 
     @invariant
+    def through_a_count(self):
+        return sum(1 for i in self.Server for entry in self.log[i] if entry != self.cached[i]) == 0
+
+    @invariant
     def through_a_loop(self):
         for i in self.Server:
             for entry in self.log[i]:
@@ -222,6 +226,10 @@ class Cluster(Model):
 def test_both_sides_decide_however_they_are_read(way):
     trace = trace_of(Cluster(), "change s1 s2", violates=f"through_{way}")
     assert set(trace.decided_by) == {("cached", "s1"), ("log", "s1", "0")}
+
+
+def test_the_counted_elements_decide():
+    assert ("log", "s1", "0") in trace_of(Cluster(), "change s1 s2", violates="through_a_count").decided_by
 
 
 def test_every_term_of_a_sum_decides_and_a_counter_that_the_property_reads_is_drawn():
