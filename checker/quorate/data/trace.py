@@ -9,6 +9,7 @@ a map is `{"#map": [[key, value], ...]}`, a record is a dict of its fields, and 
 from __future__ import annotations
 
 import builtins
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -60,6 +61,18 @@ class StepData:
     actor: str = ""
     """The actor of a step that runs on no node, such as "ballot 0", if its arguments identify one."""
     milestones: tuple[str, ...] = ()
+    bystanders: tuple[str, ...] = ()
+    """The other nodes among the arguments whose state the step neither reads nor writes, if it involves no message."""
+    condition: str = ""
+    """The condition of the step's SELECT, such as "id=i1"."""
+
+    @property
+    def full_title(self) -> str:
+        """The `title` with the `condition`: "SELECT items WHERE id=i1 → stock=1"."""
+        heading = re.search(r"SELECT (COUNT )?\w+", self.title) if self.condition else None
+        if heading is None:
+            return self.title
+        return f"{self.title[: heading.end()]} WHERE {self.condition}{self.title[heading.end() :]}"
 
 
 @dataclass(frozen=True)
@@ -148,6 +161,12 @@ class Trace(Renderable, Sequence["Step"]):
     hidden: tuple[str, ...] = ()
     unhandled: tuple[UnhandledMessage, ...] = ()
     diagram_variables: tuple[str, ...] = ()
+    parties: tuple[str, ...] = ()
+    """The `lanes` that are declared with `Party`."""
+    data_nodes: tuple[str, ...] = ()
+    """The nodes that are known to be data, such as keys, and therefore never take a step."""
+    bound_counters: tuple[str, ...] = ()
+    """The variables that only count steps in order to bound the search."""
 
     @builtins.property
     def explanation(self) -> str | None:

@@ -35,13 +35,11 @@ from quorate.language.types.versions import init_version_counters, live_arg_valu
 if TYPE_CHECKING:
     from random import Random
 
-    from quorate.language.model import Model
-
 
 class Interpreter:
     """The interpreter of one model instance, available as `model._interpreter`."""
 
-    def __init__(self, model: Model) -> None:
+    def __init__(self, model: Any) -> None:
         self.model = model
         self.meta = model._meta
         self.variables = self.meta.variables
@@ -62,7 +60,7 @@ class Interpreter:
         vars(view)["_arguments"] = arguments
         return view
 
-    def read(self, view: Model, declared: Declaration) -> Any:
+    def read(self, view: Any, declared: Declaration) -> Any:
         """Return a variable's value or a named type's resolved type. Called by `Declaration.__get__`."""
         name = declared.name or ""
         working = view._working
@@ -85,7 +83,7 @@ class Interpreter:
             return NetworkValue(kind, value, lvalue, view._sent)
         return value.at(lvalue) if lvalue is not None and isinstance(value, Compound) else value
 
-    def write(self, view: Model, declared: Declaration, value: Any) -> None:
+    def write(self, view: Any, declared: Declaration, value: Any) -> None:
         """Check and store a variable's value. Called by `Declaration.__set__`."""
         name = declared.name or ""
         if view._working is None or view._frozen or name not in self.variables:

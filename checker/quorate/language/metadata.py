@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, overload
+from typing import Any, overload
 
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration, Resolver
@@ -19,14 +19,11 @@ from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.reserved_names import error_at
 from quorate.language.types import Type, version_types
 
-if TYPE_CHECKING:
-    from quorate.language.model import Model
-
 
 class ClassMetadata:
     """The declarations of a model class, which do not depend on parameter values."""
 
-    def __init__(self, cls: type[Model]) -> None:
+    def __init__(self, cls: Any) -> None:
         self.cls = cls
 
     def lookup(self, name: str) -> Any:
@@ -100,7 +97,7 @@ class InstanceMetadata(ClassMetadata):
     expands_properties = False
     """True if some properties are quantified over types whose values can be enumerated."""
 
-    def __init__(self, cls: type[Model], parameters_in_use: Mapping[str, Constant]) -> None:
+    def __init__(self, cls: Any, parameters_in_use: Mapping[str, Constant]) -> None:
         super().__init__(cls)
         self.parameters_in_use = parameters_in_use
 
@@ -131,10 +128,10 @@ class MetadataDescriptor:
     """The descriptor behind `Model._meta`. An instance hides it with its own `InstanceMetadata`."""
 
     @overload
-    def __get__(self, instance: None, owner: type[Model]) -> ClassMetadata: ...
+    def __get__(self, instance: None, owner: type) -> ClassMetadata: ...
     @overload
-    def __get__(self, instance: Model, owner: type[Model]) -> InstanceMetadata: ...
-    def __get__(self, instance: Model | None, owner: type[Model]) -> ClassMetadata:
+    def __get__(self, instance: object, owner: type) -> InstanceMetadata: ...
+    def __get__(self, instance: object, owner: type) -> ClassMetadata:
         return ClassMetadata(owner)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import inspect
-from typing import TYPE_CHECKING
+from typing import Any
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError
 from quorate.language import versions
@@ -21,11 +21,8 @@ from quorate.language.reserved_names import error_at, is_dunder
 from quorate.language.timers import has_unticked_timer
 from quorate.language.types import Type
 
-if TYPE_CHECKING:
-    from quorate.language.model import Model
 
-
-def resolve_declarations(model: Model, resolver: Resolver) -> None:
+def resolve_declarations(model: Any, resolver: Resolver) -> None:
     """Fill in `model._meta`, and create the model's interpreter."""
     cls = type(model)
     meta = model._meta
@@ -49,7 +46,7 @@ def resolve_declarations(model: Model, resolver: Resolver) -> None:
     meta.expands_properties = resolver.is_concrete and any(prop.each for prop in cls._meta.model_properties())
 
 
-def _select_variables(model: Model) -> dict[str, Type]:
+def _select_variables(model: Any) -> dict[str, Type]:
     names = [name for name, entry in model._declared.items() if entry.is_variable]
     # Version counters must come last (see `has_versions`).
     names.sort(key=lambda name: isinstance(model._declared[name], versions.VersionCounter))
@@ -59,7 +56,7 @@ def _select_variables(model: Model) -> dict[str, Type]:
     return variables
 
 
-def _resolve_types(model: Model, resolver: Resolver) -> dict[str, Type]:
+def _resolve_types(model: Any, resolver: Resolver) -> dict[str, Type]:
     types = {}
     for name, declared in model._declared.items():
         if declared.is_variable and has_unticked_timer(declared):
@@ -74,7 +71,7 @@ def _resolve_types(model: Model, resolver: Resolver) -> dict[str, Type]:
     return types
 
 
-def _resolve_actions(model: Model, resolver: Resolver) -> tuple[Action, ...]:
+def _resolve_actions(model: Any, resolver: Resolver) -> tuple[Action, ...]:
     actions = []
     by_name: dict[str, ActionDeclaration] = {}
     for name, declared in model._declarations(ActionDeclaration).items():
@@ -98,14 +95,14 @@ def _resolve_actions(model: Model, resolver: Resolver) -> tuple[Action, ...]:
     return resolved
 
 
-def _declaration_error(model: Model, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
+def _declaration_error(model: Any, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
     """Return a LoadError for an invalid declaration if all parameters are defaults, otherwise `error`."""
     if any(model._meta.parameters_in_use[key] != param.default for key, param in model._meta.parameters().items()):
         return error
     return error_at(type(model), code, error.message, name, error.hint or "change its declaration")
 
 
-def hint_for_no_variables(model: Model) -> str:
+def hint_for_no_variables(model: Any) -> str:
     """Suggest how to declare a state variable in a model that has none."""
     cls = type(model)
     attributes = {name: value for name, value in vars(cls).items() if not is_dunder(name)}

@@ -12,6 +12,7 @@ from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.scope import ModelRef
+from quorate.data.nouns import with_article
 from quorate.language.types import IntType, RecordType, SetType, UnionType, VersionType, version_types
 from quorate.language.versions import version_counter_name
 
@@ -111,5 +112,5 @@ def _is_in_use(ctx: LoweringContext, value: ir.Expr, root: VersionType) -> ir.Ex
             loop = ir.Loop(slot, ir.Elements(kind.element, value), (), ())
             condition = _is_in_use(ctx, ir.Local(kind.element, slot), root)
             return ir.Fold(BOOL, "all", (loop,), condition, None, ctx.new_site("range", None))
-    message = f"an argument cannot be {kind.noun_phrase()} that contains a {root.describe()}"
+    message = f"an argument cannot be {kind.noun_phrase()} that contains {with_article(root.describe())}"
     raise ctx.error("Q601", message, None, f"take the {root.describe()} alone as an argument")

@@ -177,6 +177,7 @@ class _DatabaseBuilder:
         declare(self.model, "_step_labels", labels.label_steps(steps))
         declare(self.model, "_variable_labels", labels.label_variables(splitters))
         declare(self.model, "_type_labels", labels.label_types(self.schema.tables))
+        declare(self.model, "_local_sources", {each.name: each.normalizer.results.sources for each in splitters})
         inlined = {name: value for splitter in splitters for name, value in splitter.scope.inlined.items()}
         declare(self.model, "_inlined", InlinedAttributes(inlined))
         declare(self.model, "_plan_dependent_steps", {step.name for _, step in steps if step.is_plan_dependent})

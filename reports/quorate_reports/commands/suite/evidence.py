@@ -29,7 +29,7 @@ class Strength(IntEnum):
 
 
 @dataclass(frozen=True)
-class Finding:
+class CheckedProperty:
     """The `result` on one property in the `outcome` of one check."""
 
     outcome: EntryOutcome
@@ -66,7 +66,7 @@ class PropertyEvidence:
     """All `findings` on the property `name` of one model."""
 
     name: str
-    findings: tuple[Finding, ...]
+    findings: tuple[CheckedProperty, ...]
 
     @property
     def model(self) -> ModelFacts:
@@ -116,7 +116,7 @@ class PropertyEvidence:
             parts.append(f"inconclusive in {pluralize(self._open_searches, 'search', 'searches')}")
         return "; ".join(parts) or _describe_no_evidence(self.findings)
 
-    def _with_strength(self, strength: Strength) -> list[Finding]:
+    def _with_strength(self, strength: Strength) -> list[CheckedProperty]:
         return [finding for finding in self.findings if finding.strength is strength]
 
     @property
@@ -142,13 +142,13 @@ class PropertyEvidence:
         )
 
 
-def _describe_violation(findings: Sequence[Finding]) -> str:
+def _describe_violation(findings: Sequence[CheckedProperty]) -> str:
     traces = [finding.result.verdict.trace for finding in findings if isinstance(finding.result.verdict, Violated)]
     shortest = min(traces, key=len)
     return f"violated with {format_parameters(shortest.parameters)}" if shortest.parameters else "violated"
 
 
-def _describe_proof(proofs: Sequence[Finding], *, is_lost: bool) -> str:
+def _describe_proof(proofs: Sequence[CheckedProperty], *, is_lost: bool) -> str:
     best = max(proofs, key=lambda finding: (finding.scope.is_any_size, len(finding.scope.free)))
     if best.scope.is_any_size:
         scope = "for any size"
@@ -159,7 +159,7 @@ def _describe_proof(proofs: Sequence[Finding], *, is_lost: bool) -> str:
     return f"proved {scope}".rstrip() + format_assumptions([best.result.proof])
 
 
-def _describe_searches(searches: Sequence[Finding], *, has_proof: bool) -> str:
+def _describe_searches(searches: Sequence[CheckedProperty], *, has_proof: bool) -> str:
     models = [finding.model for finding in searches]
     if has_proof:
         # The proof gives the scope, so the sizes suffice.
@@ -173,7 +173,7 @@ def _describe_searches(searches: Sequence[Finding], *, has_proof: bool) -> str:
     return f"{verdict} {_describe_instances(models)}".rstrip()
 
 
-def _describe_no_evidence(findings: Sequence[Finding]) -> str:
+def _describe_no_evidence(findings: Sequence[CheckedProperty]) -> str:
     if all(finding.result.cannot_fail is not None for finding in findings):
         return f"cannot fail {_describe_instances([finding.model for finding in findings])}".rstrip()
     is_open = any(isinstance(finding.result.verdict, Inconclusive) for finding in findings)

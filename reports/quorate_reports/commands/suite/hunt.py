@@ -70,7 +70,7 @@ class BugHunter:
     def _searched_values(self, lost: EntryOutcome) -> list[Mapping[str, int]]:
         """Return the integer parameters of each passing search of the proof's model or of a subclass."""
         assert lost.model is not None
-        searched = []
+        searched: list[Mapping[str, int]] = []
         for outcome in self.outcomes:
             facts = outcome.model
             is_search = outcome.counts is not None and outcome.counterexample is None

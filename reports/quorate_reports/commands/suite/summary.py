@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
 from quorate_reports.commands.suite.config import Suite
-from quorate_reports.commands.suite.evidence import Finding, PropertyEvidence, Strength
+from quorate_reports.commands.suite.evidence import CheckedProperty, PropertyEvidence, Strength
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.properties import LIVENESS_KINDS
@@ -56,13 +56,13 @@ def summarize(suites: Sequence[Suite], outcomes: Sequence[EntryOutcome]) -> RunS
 
 def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[PropertyEvidence]:
     """Group the results by model and property, keeping the highlighted and the violated properties."""
-    groups: dict[tuple[str, str], list[Finding]] = {}
+    groups: dict[tuple[str, str], list[CheckedProperty]] = {}
     for outcome in outcomes:
         for item in outcome.properties if outcome.model is not None else ():
             assert outcome.model is not None
             # The instances of a per-node property share one line.
             name = item.name.partition("(")[0]
-            groups.setdefault((outcome.model.lineage[0], name), []).append(Finding(outcome, item))
+            groups.setdefault((outcome.model.lineage[0], name), []).append(CheckedProperty(outcome, item))
     evidence = [PropertyEvidence(name, tuple(findings)) for (_, name), findings in groups.items()]
     listed = [item for item in evidence if _is_listed(item)]
     return [item for item in listed if not any(_is_represented_by(item, other) for other in listed)]
