@@ -21,7 +21,7 @@ def bound_counters(model: Model) -> tuple[str, ...]:
     only to compare them with a limit in a guard or constraint."""
     uses = defaultdict[str, set[str]](set)
     sources = SourceCache()
-    constraints: list[Callable[..., object]] = [constraint.predicate for constraint in model.constraints()]
+    constraints: list[Callable[..., object]] = [constraint.predicate for constraint in model._meta.constraints()]
     try:
         for function in [*_step_functions(model), *constraints]:
             for name, use in _variable_uses(model, sources.function(function).tree, function in constraints):
@@ -31,7 +31,7 @@ def bound_counters(model: Model) -> tuple[str, ...]:
         return ()
     return tuple(
         name
-        for name, kind in model.variables.items()
+        for name, kind in model._meta.variables.items()
         if isinstance(kind.value_type if isinstance(kind, MapType) else kind, IntType)
         and uses[name] in ({"limit", "Add"}, {"limit", "Sub"})
     )
@@ -40,7 +40,7 @@ def bound_counters(model: Model) -> tuple[str, ...]:
 def _step_functions(model: Model) -> list[Callable[..., object]]:
     """Return the bodies of a model's actions, and the methods that they may call."""
     members = [member for base in model._declaring_classes() if base is not Model for member in vars(base).values()]
-    members += [action.body for action in model.actions]
+    members += [action.body for action in model._meta.actions]
     bodies = (getattr(member, "body", None) or getattr(member, "fget", member) for member in members)
     return list(dict.fromkeys(body for body in bodies if isinstance(body, FunctionType)))
 
@@ -78,7 +78,7 @@ def _limited(model: Model, condition: ast.expr) -> Iterator[ast.expr]:
 def _is_constant(model: Model, node: ast.expr) -> bool:
     match node:
         case ast.Attribute(ast.Name(), name):
-            return name in model.parameter_values
+            return name in model._meta.parameter_values
         case ast.BinOp(left, _, right):
             return _is_constant(model, left) and _is_constant(model, right)
         case ast.Name(name):
@@ -91,4 +91,4 @@ def _container(node: ast.expr) -> ast.expr:
 
 
 def _variables_in(model: Model, tree: ast.AST) -> Iterator[ast.Attribute]:
-    return (node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and node.attr in model.variables)
+    return (node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and node.attr in model._meta.variables)

@@ -23,15 +23,15 @@ def participant_types(model: Model) -> list[NodeType]:
     action: its first argument whose type indexes a variable. If only parties qualify, the subject need not index one.
     The type's name decides where that is ambiguous, and `Node(data=...)` overrides the inference.
     """
-    declared = [kind for kind in node_types(model.types.values()) if _declared_as_data(model, kind) is not True]
+    declared = [kind for kind in node_types(model._meta.types.values()) if _declared_as_data(model, kind) is not True]
     known = [*_endpoint_types(model), *map(model._resolver.type, getattr(type(model), "_client_types", ()))]
     acting = [kind for kind in declared if kind.is_party or kind in known or _declared_as_data(model, kind) is False]
     candidates = [kind for kind in declared if kind in acting or not is_data(model, kind)]
-    keys = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
+    keys = [kind.key_type for kind in model._meta.variables.values() if isinstance(kind, MapType)]
     subjects = _subject_types(model, [kind for kind in candidates if kind in acting or kind in keys])
     if all(kind.is_party for kind in (*acting, *subjects)):
         subjects = _subject_types(model, candidates)
-    arguments = [kind for action in model.actions for kind in action.arguments.values()]
+    arguments = [kind for action in model._meta.actions for kind in action.arguments.values()]
     callees = [kind for kind in keys if kind in arguments and _last_word(kind) in CALLEE_WORDS]
     return [kind for kind in declared if kind in (*acting, *subjects, *callees)]
 
@@ -56,7 +56,7 @@ def _declared_as_data(model: Model, kind: Type) -> bool | None:
 def _subject_types(model: Model, candidates: list[NodeType]) -> list[NodeType]:
     """Return, for each action, the first of `candidates` among its recipients and arguments."""
     subjects = []
-    for action in model.actions:
+    for action in model._meta.actions:
         kinds = () if action.kind == "init" else (*_recipient_types(action), *action.arguments.values())
         subjects += [kind for kind in kinds if isinstance(kind, NodeType) and kind in candidates][:1]
     return subjects
@@ -69,7 +69,7 @@ def _recipient_types(action: Action) -> Iterator[Type]:
 
 def _endpoint_types(model: Model) -> Iterator[Type]:
     """Yield the types of the `src` and `dst` fields of all messages."""
-    for network in model.variables.values():
+    for network in model._meta.variables.values():
         if isinstance(network, NetworkType):
             for message in network.messages:
                 for end in ("src", "dst"):

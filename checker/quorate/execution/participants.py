@@ -109,7 +109,7 @@ class Participants:
 
     def _data_nodes(self) -> tuple[str, ...]:
         """Return the names of the nodes whose types are declared or named as data."""
-        kinds = [kind for kind in node_types(self._model.types.values()) if is_data(self._model, kind)]
+        kinds = [kind for kind in node_types(self._model._meta.types.values()) if is_data(self._model, kind)]
         names = (repr(value) for kind in kinds if kind not in self._types for value in kind.values())
         return tuple(dict.fromkeys(names))
 
@@ -170,4 +170,6 @@ class Participants:
 
     def _fault_kind(self, name: str) -> str | None:
         """Return the kind of environment fault that the named action injects, or None for an ordinary action."""
-        return "loss" if name in loss_actions(self._model.variables) else type(self._model).fault_actions.get(name)
+        return (
+            "loss" if name in loss_actions(self._model._meta.variables) else type(self._model).fault_actions.get(name)
+        )

@@ -253,9 +253,9 @@ class _Rerunner:
         return Gone(self.trace(run, "run", None), reason)
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
-        if explain_lock_cycle(self.model.at(run.last_state)):
+        if explain_lock_cycle(self.model._interpreter.at(run.last_state)):
             return Still(load_hook(EXPLAIN_LOCK_CYCLE)(self.trace(run, "deadlock", None), self.model))
-        steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
+        steps = sorted(self.model._interpreter.transitions(run.last_state), key=lambda step: step.cut)
         if not steps:
             return Still(self.trace(run, "deadlock", None))
         if steps[0].cut:

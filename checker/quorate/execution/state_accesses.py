@@ -37,8 +37,8 @@ def accessed_nodes(model: Model, before: State, step: Transition) -> set[NodeVal
     A map entry belongs to the first node of each type on its path, so `next_index[i][j]` is state of `i` alone.
     Membership in a variable that is a set of nodes is state of the member.
     """
-    action = next(action for action in model.actions if action.name == step.action)
-    view = model._begin_step(before, step.arguments)
+    action = next(action for action in model._meta.actions if action.name == step.action)
+    view = model._interpreter.begin_step(before, step.arguments)
     with recording_accesses([view]) as accesses:
         try:
             action.body(view, **step.arguments)
@@ -46,10 +46,10 @@ def accessed_nodes(model: Model, before: State, step: Transition) -> set[NodeVal
             return None
     nodes = set[NodeValue]()
     for name, *keys in accesses:
-        if isinstance(model.variables[name], MapType):
+        if isinstance(model._meta.variables[name], MapType):
             nodes.update({key._type: key for key in reversed(keys) if isinstance(key, NodeValue)}.values())
     assert step.state is not None
-    for name, kind in model.variables.items():
+    for name, kind in model._meta.variables.items():
         if isinstance(kind, SetType) and isinstance(kind.parts[0], NodeType):
             nodes |= set(before[name]) ^ set(step.state[name])
     return nodes

@@ -17,8 +17,8 @@ from quorate.language.state import State
 
 def with_lock_cycle(trace: Trace, model: Model) -> Trace:
     """Return a trace that ends in a database deadlock, with its waits as reasons and the contested rows marked."""
-    states = [model.state_from_data(step.state) for step in trace.steps]
-    views: list[Any] = [model.at(state) for state in states]
+    states = [model._interpreter.state_from_data(step.state) for step in trace.steps]
+    views: list[Any] = [model._interpreter.at(state) for state in states]
     last = views[-1]
     steps = list(trace.steps)
     deadlocked = [client for client in last._Client if last._is_deadlocked(client)]
@@ -33,7 +33,7 @@ def with_lock_cycle(trace: Trace, model: Model) -> Trace:
         lock = f"the lock on {wait.lock}" if wait.lock else "a lock"
         detail = f" {wait.detail}" if wait.detail else ""
         text = f"{_client_name(last, client)} waits for {lock}{detail} (step {start}), held by {names}"
-        if wait.table in model.variables:
+        if wait.table in model._meta.variables:
             rows.append((wait.table, wait.row))
             if locked := _locked_since(views, wait.table, wait.row, holders):
                 text += f" since step {locked}"

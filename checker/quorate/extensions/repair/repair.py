@@ -127,7 +127,7 @@ def mend(
             except KeyboardInterrupt:
                 stopped = clock.reason
             if changes := _verify_transaction_repairs(verifier, found):
-                header = type(base.model).__name__, base.model.parameter_values, first.failure.violated
+                header = type(base.model).__name__, base.model._meta.parameter_values, first.failure.violated
                 changes = rank_by_deadlocks(verifier, changes)
                 return MendResult(*header, changes, tried, stopped, rejected=tuple((+verifier.rejected).items()))
             clock.has_candidates = False

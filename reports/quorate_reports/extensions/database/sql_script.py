@@ -18,7 +18,7 @@ MAX_COLUMN_WIDTH = 100
 
 def trace_to_sql(trace: Trace, model: Model, title: str) -> str:
     """Return a script that reproduces a trace in a real database. Raise UsageError if the model has no database."""
-    states = [model.state_from_data(dict(step.state)) for step in trace.steps]
+    states = [model._interpreter.state_from_data(dict(step.state)) for step in trace.steps]
     # A trace stores neither SQL nor the parts of its titles, so take each step again.
     taken = (
         find_step_between(model, old, new, step.action)
