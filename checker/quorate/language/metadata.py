@@ -32,7 +32,8 @@ class ClassMetadata:
 
     def parameters(self) -> dict[str, Param]:
         """Return the declared parameters by name, in declaration order."""
-        return self.cls._declarations(Param)
+        declared: dict[str, Param] = self.cls._declarations(Param)
+        return declared
 
     def node_counts(self) -> dict[str, NodeCount]:
         """Return the implicit parameters that set the number of nodes, one for each literal such as `Node(3)`."""

@@ -14,7 +14,7 @@ from quorate_reports.commands.suite.config import SuiteEntry
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.console import BAD, GOOD, WARN
-from quorate_reports.text.proof_scope import format_full_scope, plural_node_name
+from quorate_reports.text.proof_scope import format_full_scope, plural_node_noun
 from quorate_reports.text.values import format_parameters
 from quorate_reports.text.wording import format_assumptions, pluralize
 
@@ -206,7 +206,7 @@ def _describe_nodes(models: Sequence[ModelFacts]) -> str:
     sizes = {model.size for model in models}
     if name is None:
         return ""
-    return f"for {name}=1" if sizes == {1} else f"on {_format_values(sizes)} {plural_node_name(name)}"
+    return f"for {name}=1" if sizes == {1} else f"on {_format_values(sizes)} {plural_node_noun(name)}"
 
 
 def _format_values(values: set[int]) -> str:
