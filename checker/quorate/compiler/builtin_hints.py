@@ -16,6 +16,7 @@ IO_HINT = "model external input as an action argument"
 LOOP_HINT = "write a comprehension or nested loops"
 MATH_HINT = "use integer arithmetic: +, -, *, //, %, min, max or abs"
 COLLECTIONS_HINT = "declare a Map, Set, Seq or Bag in the class body"
+RECORD_HINT = "declare E = Record(a=..., b=...) in the class body, and write self.E(a=..., b=...)"
 REFLECTION_HINT = "access the attribute directly, as in self.job"
 
 MODULE_HINTS = {
@@ -36,26 +37,20 @@ MODULE_HINTS = {
 """Hints by standard library module. Each applies to all functions of its module."""
 
 FUNCTION_HINTS = {
-    "sorted": "use min(..., key=...) for the first element; loops over types and sets are already ordered",
-    "enumerate": "iterate over range(len(...))",
-    "zip": "iterate over range(len(...))",
-    "reversed": "iterate over range(len(s)), and read s[-1 - i]",
     "filter": "write a comprehension with an `if`",
     "map": "write a comprehension",
-    "next": "take the element as an action argument and constrain it with `require`",
-    "iter": "take the element as an action argument and constrain it with `require`",
+    "iter": "use iter(...) only as the first argument of next",
     "str": "use an Enum member",
     "repr": "use an Enum member",
     "format": "use an Enum member",
-    "dict": "write {k: ... for k in self.Worker}",
-    "range": "use range(...) only in loops; to test a value, write lo <= x < hi",
+    "dict": f"for a Map, write {{k: ... for k in self.Worker}}; for named fields, {RECORD_HINT}",
+    "range": "wrap it in list(...); to test a value, write lo <= x < hi",
     "print": OUTPUT_HINT,
     "input": IO_HINT,
     "open": IO_HINT,
     "float": MATH_HINT,
     "round": MATH_HINT,
     "pow": MATH_HINT,
-    "divmod": MATH_HINT,
     "isinstance": "use it only on records; compare other values with None or an Enum member",
     "type": "types are static: compare the value with None or an Enum member",
     "getattr": REFLECTION_HINT,
@@ -71,11 +66,6 @@ FUNCTION_HINTS = {
 
 METHOD_HINTS: dict[type[Type], dict[str, str]] = {
     SetType: {
-        "union": "write {s} | {x}",
-        "intersection": "write {s} & {x}",
-        "difference": "write {s} - {x}",
-        "symmetric_difference": "write {s} ^ {x}",
-        "update": "write {s} |= {x}",
         "remove": "write {s}.discard({x})",
         "append": "write {s}.add({x})",
         "pop": "take the element as an action argument x: write require(x in {s}) and {s}.discard(x)",
@@ -90,15 +80,15 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
         "push": "write {s}.append({x})",
         "add": "write {s}.append({x})",
         "appendleft": "write {s} = ({x},) + {s}",
-        "sort": "insert each element at its sorted position, or use a Set, which iterates in order",
-        "reverse": "iterate over range(len({s})), and read {s}[-1 - i]",
+        "sort": "write {s} = sorted({s}), with the same key= and reverse=",
+        "reverse": "write {s} = {s}[::-1]",
         "copy": "use an assignment, which copies the value",
     },
     MapType: {
         "get": "a Map contains every key: write {s}[{x}]",
         "setdefault": "a Map contains every key: write {s}[{x}]",
         "pop": "a Map contains every key: write {s}[{x}] = None, with the value type T | None",
-        "clear": "write {s} = {{k: ... for k in self.Worker}}",
+        "clear": "write {s} = dict.fromkeys({s}, ...)",
         "update": "write {s}[key] = value for each key",
         "append": "write {s}[key] = value",
         "add": "write {s}[key] = value",
@@ -111,6 +101,18 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
     },
 }
 """Hint templates for unsupported collection methods. `{s}` is the collection and `{x}` the first argument."""
+
+MUTATION_RESULTS: dict[type[Type], dict[str, str]] = {
+    SetType: {"add": "{s} | {{{x}}}", "discard": "{s} - {{{x}}}", "remove": "{s} - {{{x}}}", "clear": "set()"},
+    SeqType: {
+        "append": "{s} + [{x}]",
+        "extend": "[*{s}, *{x}]",
+        "sort": "sorted({s}, {x})",
+        "reverse": "{s}[::-1]",
+        "clear": "[]",
+    },
+}
+"""Templates for the value of a local collection `{s}` after a mutating method with the arguments `{x}`."""
 
 
 def hint_for_function(function: Any) -> str | None:

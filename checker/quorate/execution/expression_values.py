@@ -8,6 +8,7 @@ from collections.abc import Iterator, KeysView, ValuesView
 from dataclasses import dataclass
 from typing import Any
 
+from quorate.language.aliases import EXPRESSION_FILENAME
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.types import Compound, Type
 
@@ -36,7 +37,7 @@ def try_eval(node: ast.expr, env: dict[str, Any]) -> Any:
 
 def evaluate(node: ast.expr, env: dict[str, Any]) -> Any:
     expression = ast.fix_missing_locations(ast.Expression(node))
-    return eval(compile(expression, "<property>", "eval"), env)  # trusted: the model's own source
+    return eval(compile(expression, EXPRESSION_FILENAME, "eval"), env)  # trusted: the model's own source
 
 
 def iter_bindings(generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:

@@ -8,11 +8,12 @@ from __future__ import annotations
 import enum
 import types
 import typing
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
+from quorate.language.aliases import type_in_running_model
 from quorate.language.declaration_hints import UsageHintMeta, type_error
 from quorate.language.params import Constant, Expression, NodeCount, evaluate_constant
 from quorate.language.types import (
@@ -132,6 +133,29 @@ class Declaration(metaclass=UsageHintMeta):
 
     def __repr__(self) -> str:
         return self.name or type(self).__name__
+
+    # -- a module-level alias of a model's type is, like the type, a collection of its values
+
+    def _aliased_type(self) -> Type:
+        kind = type_in_running_model(self)
+        if kind is None:
+            raise TypeError(f"'{type(self).__name__}' object is not iterable")
+        return kind
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._aliased_type())
+
+    def __reversed__(self) -> Iterator[Any]:
+        return reversed(self._aliased_type())
+
+    def __len__(self) -> int:
+        return len(self._aliased_type())
+
+    def __contains__(self, value: object) -> bool:
+        return value in self._aliased_type()
+
+    def __bool__(self) -> bool:
+        return True
 
 
 def as_declaration(kind: Any) -> Declaration:
@@ -307,8 +331,11 @@ class Record(Declaration):
         """Return the concrete type of each field, by name."""
         return {name: resolver.type(field) for name, field in self.fields.items()}
 
-    def __call__(self, **fields: Any) -> RecordConstant:
+    def __call__(self, **fields: Any) -> Any:
+        """Construct a `RecordConstant` in a class body, or a record in a method that calls the type by an alias."""
         check_field_names(self.name, self.fields, fields)
+        if isinstance(kind := type_in_running_model(self), RecordType):
+            return kind(**fields)
         return RecordConstant(self, tuple(fields.items()))
 
 

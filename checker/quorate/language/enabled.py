@@ -24,7 +24,10 @@ from quorate.language.transform.generated_functions import compile_function, gen
 from quorate.language.transform.text_templates import parse_expr, parse_statements
 from quorate.language.types import NetworkType, version_types
 
-MUTATING_METHODS = ("add", "discard", "remove", "append", "extend", "insert", "clear", "send", "pop", "new")
+MUTATING_METHODS = (
+    *("add", "discard", "remove", "append", "extend", "insert", "clear", "send", "pop", "new"),
+    *("update", "intersection_update", "difference_update", "symmetric_difference_update"),
+)
 """The methods of collections, networks and version types that modify the state."""
 
 

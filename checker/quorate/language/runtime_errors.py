@@ -18,6 +18,8 @@ _PACKAGE_DIR = str(Path(__file__).parents[1]) + os.sep
 def exception_span(error: BaseException) -> Span | None:
     """Return the source span of the innermost traceback frame outside the Quorate package."""
     # This is a hot path, and the `traceback` module would load the source of every frame.
+    if isinstance(error.__cause__, StopIteration):
+        error = error.__cause__
     innermost, trace = None, error.__traceback__
     while trace is not None:
         if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE_DIR):
@@ -48,6 +50,11 @@ def classify_exception(error: BaseException) -> str | None:
         case ValueError() if "empty" in text or "not in" in text:
             # Raised by `min([])` and `[].index(x)`.
             return "empty"
+        case StopIteration() | RuntimeError() if _is_exhausted_iterator(error):
+            return "empty"
+        case ValueError() if "must not be zero" in text:
+            # The step of a range, by which compiled code divides.
+            return "division"
         case ValueError() if "to unpack" in text:
             return "index"
         case ValueError() if "shift" in text:
@@ -61,6 +68,11 @@ def classify_exception(error: BaseException) -> str | None:
             return None
 
 
+def _is_exhausted_iterator(error: BaseException) -> bool:
+    """Return True for the error of `next` without a default. A generator re-raises it as a RuntimeError."""
+    return isinstance(error, StopIteration) or isinstance(error.__cause__, StopIteration)
+
+
 def fault_from_exception(error: Exception, action: str, arguments: Mapping[str, Any]) -> Fault:
     """Convert an exception to a `Fault`. An unexpected exception gets the kind "exception"."""
     message = str(error)
@@ -68,6 +80,8 @@ def fault_from_exception(error: Exception, action: str, arguments: Mapping[str, 
         (key,) = error.args[:1]
         # A model's map raises a full message, but a Python dict raises only the key.
         message = key if isinstance(key, str) else f"the table has no {key}"
+    if _is_exhausted_iterator(error):
+        message = "next() found no element"
     kind = classify_exception(error) or "exception"
     if kind == "exception":
         message = f"{type(error).__name__}: {message}"

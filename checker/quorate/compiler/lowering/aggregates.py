@@ -6,16 +6,20 @@ import ast
 from typing import TypeVar
 
 from quorate.compiler import ir
-from quorate.compiler.lowering import type_error_hints
+from quorate.compiler.lowering import desugar, type_error_hints
 from quorate.compiler.lowering.coercion import BOOL, int_range, is_int_enum, join, non_optional
-from quorate.compiler.lowering.collections import length_of
+from quorate.compiler.lowering.collections import build_display, check_iteration_order, length_of
 from quorate.compiler.lowering.comprehensions import lower_comprehension_as
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO
 from quorate.compiler.lowering.equality import not_equals
+from quorate.compiler.lowering.functions import split_key_function
+from quorate.compiler.lowering.iterators import is_only_iterable
 from quorate.compiler.lowering.loops import loop_over, loop_over_value, lower_loops, max_iterations, nested_scope
 from quorate.compiler.lowering.operators import apply_op
 from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.sorting import collect, scan_for_extremum
+from quorate.compiler.lowering.tuples import is_mixed_tuple
 from quorate.compiler.lowering.values import (
     as_value,
     common_type,
@@ -26,7 +30,7 @@ from quorate.compiler.lowering.values import (
     unwrap,
     unwrap_optional_of,
 )
-from quorate.language.types import BoolType, IntType, MapType, NodeType, Type, VersionType
+from quorate.language.types import BoolType, IntType, MapType, NodeType, OptionType, SeqType, Type, VersionType
 
 AstNode = TypeVar("AstNode", bound=ast.AST)
 CANDIDATES_NAME = "the candidates"
@@ -53,8 +57,9 @@ def lower_fold(ctx: LoweringContext, kind: str, node: ast.Call, default: ast.exp
                 loops = tuple(lower_loops(ctx, source.generators))
                 element = lower_value(ctx, source.elt)
         else:
-            loop, element = loop_over(ctx, source)
-            loops = (loop,)
+            loops, element = loop_over(ctx, source)
+    if kind != "sum" and _is_lexicographic(element.type):
+        return _min_max_of_tuples(ctx, kind, loops, element, default, node)
     is_boolean = isinstance(element.type, BoolType)
     if is_boolean:
         element = apply_op(ctx, "int", (element,), node)
@@ -106,6 +111,9 @@ def lower_min_max(ctx: LoweringContext, kind: str, node: ast.Call) -> ir.Expr:
     if len(node.args) == 1:
         return lower_fold(ctx, kind, node, keywords.get("default"))
     values = [lower_value(ctx, argument) for argument in node.args]
+    if any(_is_lexicographic(value.type) for value in values):
+        candidates = build_display(ctx, _locate(node, ast.List([], ast.Load())), values)
+        return eval_once(ctx, candidates, lambda items: scan_for_extremum(ctx, kind, items, node))
     if any(is_int_enum(value.type) for value in values) or all(_is_ordered(value.type) for value in values):
         source = _locate(node, ast.Tuple(node.args, ast.Load()))
         return _min_max_by_key(ctx, kind, source, _ordinal_key(node, values[0].type), None, node)
@@ -126,6 +134,8 @@ def _min_max_by_key(
     """Lower `min` or `max` with `key=`. As in Python, the first element wins a tie."""
     if isinstance(source, ast.GeneratorExp):
         source = _locate(source, ast.ListComp(source.elt, source.generators))
+    elif is_only_iterable(ctx, source):
+        source = desugar.call_builtin(list, source)
     with nested_scope(ctx):
         lowered = ctx.lower(source)
         if isinstance(lowered, StaticValue):
@@ -140,6 +150,32 @@ def _best_or_default(
     ctx.scope.names[CANDIDATES_NAME] = items
     candidates = _locate(node, ast.Name(CANDIDATES_NAME, ast.Load()))
     best = _select_extremum(ctx, kind, candidates, _split_key(key), node)
+    return _or_default(ctx, items, best, default, node)
+
+
+def _min_max_of_tuples(
+    ctx: LoweringContext,
+    kind: str,
+    loops: tuple[ir.Loop, ...],
+    element: ir.Expr,
+    default: ast.expr | None,
+    node: ast.AST,
+) -> ir.Expr:
+    if _may_hold_none(element.type):
+        # The order decides which items are compared, and thus whether a None causes an error.
+        for loop in loops:
+            check_iteration_order(ctx, loop.domain, node)
+
+    def select(items: ir.Expr) -> ir.Expr:
+        return _or_default(ctx, items, scan_for_extremum(ctx, kind, items, node), default, node)
+
+    return eval_once(ctx, collect(ctx, loops, element, node), select)
+
+
+def _or_default(
+    ctx: LoweringContext, items: ir.Expr, best: ir.Expr, default: ast.expr | None, node: ast.AST
+) -> ir.Expr:
+    """Return `best`, or the default, if there is one, for empty `items`."""
     if default is None:
         return best
     fallback = lower_value(ctx, default, best.type)
@@ -174,16 +210,16 @@ def _select_extremum(
 
 def _split_key(key: ast.expr) -> list[tuple[str, ast.expr]]:
     """Split a key function into (parameter name, expression) pairs, one per component of a tuple key."""
-    if isinstance(key, ast.Lambda) and _has_single_parameter(key.args):
-        name = key.args.args[0].arg
-        return [(name, part) for part in (key.body.elts if isinstance(key.body, ast.Tuple) else [key.body])]
-    element = "an element"
-    return [(element, _locate(key, ast.Call(key, [_locate(key, ast.Name(element, ast.Load()))], [])))]
+    name, body = split_key_function(key)
+    return [(name, part) for part in (body.elts if isinstance(body, ast.Tuple) else [body])]
 
 
-def _has_single_parameter(parameters: ast.arguments) -> bool:
-    others = parameters.posonlyargs or parameters.kwonlyargs or parameters.vararg or parameters.kwarg
-    return len(parameters.args) == 1 and not others
+def _is_lexicographic(kind: Type) -> bool:
+    return isinstance(kind, SeqType) or is_mixed_tuple(kind)
+
+
+def _may_hold_none(kind: Type) -> bool:
+    return isinstance(kind, OptionType) or any(map(_may_hold_none, kind.parts))
 
 
 def _is_ordered(kind: Type) -> bool:

@@ -17,6 +17,7 @@ from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.functions import assign_name, inline_call
 from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.lowering.state_writes import has_variant_on_path, lower_target, set_variant_field
+from quorate.compiler.lowering.tuples import is_mixed_tuple
 from quorate.compiler.lowering.values import lower_as, lower_value, to_constant
 from quorate.language.processes.declarations import Process
 from quorate.language.transform.generated_functions import is_generated
@@ -41,28 +42,59 @@ def split_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> lis
 
 
 def _expand_unpacking(ctx: LoweringContext, target: ast.Tuple | ast.List, value: ast.expr) -> list[ast.stmt]:
-    """Expand `a, b = pair`, where `pair` is a sequence or a value looked up in a constant dict."""
+    """Expand `a, b = pair`, where `pair` is a sequence, a tuple or a value looked up in a constant dict."""
     width = len(target.elts)
     if any(isinstance(item, ast.Starred) for item in target.elts):
-        return []
+        return _expand_starred_unpacking(ctx, target, value)
     if isinstance(value, ast.Subscript) and (tables := unzip_dict(ctx, value.value, width)):
         is_tuple_key = isinstance(value.slice, ast.Tuple)
         setup, keys = desugar.bind_temps(value.slice.elts if isinstance(value.slice, ast.Tuple) else [value.slice])
         key = ast.copy_location(ast.Tuple(keys, ast.Load()), value.slice) if is_tuple_key else keys[0]
         parts = [parse_expr("TABLE[KEY]", value, {"TABLE": table, "KEY": key}) for table in tables]
         return [*setup, *map(desugar.make_assign, target.elts, parts)]
-    if not isinstance(lower_value(ctx, value).type, SeqType):
-        return []
+    kind = non_optional(lower_value(ctx, value).type)
     setup, [pair] = desugar.bind_temps([value])
+    if is_mixed_tuple(kind):
+        if len(kind.parts) != width:
+            message = f"the tuple has {len(kind.parts)} items, but the target has {width}"
+            raise ctx.error("Q107", message, target, "use one name for each item")
+        items = (parse_expr(f"PAIR[{i}]", value, {"PAIR": pair}) for i in range(width))
+        return [*setup, *map(desugar.make_assign, target.elts, items)]
+    if not isinstance(kind, SeqType):
+        return []
     env = {"PAIR": pair, "LEN": ast.copy_location(ast.Constant(cast("Any", len)), value)}
     # If the length is wrong, an out-of-range index causes the runtime error.
     indices = (f"{i} if LEN(PAIR) == {width} else {MAX_SEQ_LENGTH}" for i in range(width))
     return [*setup, *map(desugar.make_assign, target.elts, (parse_expr(f"PAIR[{i}]", value, env) for i in indices))]
 
 
+def _expand_starred_unpacking(ctx: LoweringContext, target: ast.Tuple | ast.List, value: ast.expr) -> list[ast.stmt]:
+    """Expand `first, *rest = sequence`. As in Python, the starred target receives a list."""
+    if not isinstance(non_optional(lower_value(ctx, value).type), SeqType):
+        return []
+    statements, [items] = desugar.bind_temps([value])
+    env = {
+        "ITEMS": items,
+        "LEN": ast.copy_location(ast.Constant(cast("Any", len)), value),
+        "LIST": ast.copy_location(ast.Constant(cast("Any", list)), value),
+    }
+    width = len(target.elts)
+    star = next(position for position, item in enumerate(target.elts) if isinstance(item, ast.Starred))
+    for position, item in enumerate(target.elts):
+        if isinstance(item, ast.Starred):
+            rest = f"LIST(ITEMS[{star}:{star + 1 - width or ''}])"
+            statements.append(desugar.make_assign(item.value, parse_expr(rest, value, env)))
+        else:
+            index = position if position < star else position - width
+            # If the sequence is too short, an out-of-range index causes the runtime error.
+            read = f"ITEMS[{index} if LEN(ITEMS) >= {width - 1} else {MAX_SEQ_LENGTH}]"
+            statements.append(desugar.make_assign(item, parse_expr(read, value, env)))
+    return statements
+
+
 def lower_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> list[ir.Statement]:
     if isinstance(target, ast.Tuple | ast.List | ast.Starred):
-        hint = "assign each part separately, or unpack a sequence: a, b = pair"
+        hint = "unpack a sequence or a tuple, or read each part separately"
         raise ctx.unsupported(target, "this form of unpacking", hint, "Q107")
     helper = None if ctx.pure else _mutating_helper(ctx, value)
     if helper is not None and isinstance(value, ast.Call):

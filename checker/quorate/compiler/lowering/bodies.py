@@ -65,7 +65,12 @@ def lower_to_fixpoint(ctx: LoweringContext, code: Callable[..., Any], build: Cal
             ctx.record_error(_nesting_error(ctx))
             break
         if not ctx.types_changed or ctx.passes > MAX_PASSES:
-            break
+            if not ctx.has_skipped_bodies or not ctx.diagnostics:
+                break
+            # The errors are final. Start over with the skipped bodies, whose locals change the numbering of slots.
+            ctx.reports_nested_errors = True
+            ctx.inferred_types.clear()
+            ctx.passes = 0
         ctx.start_pass()
     ctx.commit_pass()
     return result

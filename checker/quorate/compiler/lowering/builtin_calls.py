@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 import enum
 from typing import Any
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.aggregates import is_state_map, lower_fold, lower_min_max, sole_argument
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_bounds
+from quorate.compiler.lowering.collection_methods import record_copy_hint
 from quorate.compiler.lowering.collections import (
+    build_tuple,
     check_iteration_order,
     domain_type,
     element_type,
@@ -20,20 +24,26 @@ from quorate.compiler.lowering.collections import (
     universal_set_type,
 )
 from quorate.compiler.lowering.comprehensions import lower_comprehension_as, lower_quantifier
-from quorate.compiler.lowering.conditions import lower_condition
+from quorate.compiler.lowering.conditions import lower_condition, truth_value
 from quorate.compiler.lowering.constant_lookups import expand_table
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.functions import positional_args
-from quorate.compiler.lowering.loops import loop_over, max_iterations, nested_scope
+from quorate.compiler.lowering.conversion import with_prelude
+from quorate.compiler.lowering.functions import bind_builtin_arguments, positional_args
+from quorate.compiler.lowering.iterators import ITERATORS, is_only_iterable
+from quorate.compiler.lowering.loops import loop_over, lower_elements, max_iterations, nested_scope
+from quorate.compiler.lowering.next_call import lower_next
 from quorate.compiler.lowering.operators import apply_op
 from quorate.compiler.lowering.python_containers import tag_native
 from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.sorting import lower_sorted
 from quorate.compiler.lowering.unions import is_instance, isinstance_names
 from quorate.compiler.lowering.values import (
+    alias_hint,
     as_value,
     check_hashable,
     describe_value,
     eval_once,
+    hoist,
     lower_value,
     unwrap,
     unwrap_optional_of,
@@ -53,6 +63,20 @@ def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected:
         return lower_fold(ctx, "sum", node)
     if function in (min, max):
         return lower_min_max(ctx, function.__name__, node)
+    if function is sorted:
+        return lower_sorted(ctx, node)
+    if function is next:
+        return lower_next(ctx, node, expected)
+    if function is divmod:
+        return _lower_divmod(ctx, node)
+    if function == dict.fromkeys:
+        bound = bind_builtin_arguments(ctx, node, "dict.fromkeys")
+        return lower_value(
+            ctx, desugar.fromkeys_as_comprehension(node, bound["iterable"], bound.get("value")), expected
+        )
+    if function in ITERATORS:
+        message = f"{function.__name__}(...) can only be iterated over"
+        raise ctx.error("Q405", message, node, f"write list({ast.unparse(node)})")
     if function not in SUPPORTED_BUILTINS:
         raise _uncallable_error(ctx, function, node)
     arguments = positional_args(ctx, node)
@@ -62,7 +86,12 @@ def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected:
         names = isinstance_names(ctx, arguments[1])
         if names is None:
             message = f"isinstance needs a Record or Message, and {ast.unparse(arguments[1])} is neither"
-            raise ctx.error("Q211", message, node, builtin_hints.hint_for_function(function))
+            hint = builtin_hints.hint_for_function(function)
+            kind = ctx.lower(arguments[1]) if isinstance(arguments[1], ast.Name) else None
+            if isinstance(kind, StaticValue) and isinstance(kind.value, Declaration):
+                message = f"isinstance does not accept the alias {ast.unparse(arguments[1])}"
+                hint = alias_hint(ctx, kind.value)
+            raise ctx.error("Q211", message, node, hint)
         return eval_once(ctx, lower_value(ctx, arguments[0]), lambda value: is_instance(ctx, value, names, node))
     if function in (set, frozenset) and len(arguments) <= 1:
         return _lower_set(ctx, function, node, arguments, expected)
@@ -91,11 +120,23 @@ def _uncallable_error(ctx: LoweringContext, function: Any, node: ast.Call) -> Co
         hint = f"declare {name} = Record({keywords}) in the class body, and write self.{name}({keywords})"
     elif isinstance(function, type) and issubclass(function, Declaration):
         hint = "declare types in the class body; to construct a Record E, write self.E(...)"
+    elif isinstance(function, Declaration):
+        hint = alias_hint(ctx, function)
+    elif function is dataclasses.replace and node.args and (rebuilt := record_copy_hint(ctx, node.args[0], node)):
+        hint = rebuilt
     elif isinstance(function, enum.EnumMeta):
         hint = f"write a member, such as {name}.{next(iter(function.__members__), 'WAITING')}"
     else:
         hint = builtin_hints.hint_for_function(function) or "reimplement it as a method of the model"
     return ctx.error("Q211", f"{name} cannot be called in a model", node, hint)
+
+
+def _lower_divmod(ctx: LoweringContext, node: ast.Call) -> ir.Expr:
+    prelude: list[ir.Assign] = []
+    arguments = bind_builtin_arguments(ctx, node, "divmod").values()
+    operands = tuple(hoist(ctx, lower_value(ctx, argument), prelude) for argument in arguments)
+    pair = build_tuple(ctx, [apply_op(ctx, operator, operands, node) for operator in ("floordiv", "mod")], node)
+    return with_prelude(prelude, pair)
 
 
 def _lower_len(ctx: LoweringContext, node: ast.expr) -> ir.Expr:
@@ -116,10 +157,10 @@ def _lower_list(
     if isinstance(arguments[0], ast.GeneratorExp):
         return lower_comprehension_as(ctx, builtin, arguments[0], expected)
     with nested_scope(ctx):
-        loop, element = loop_over(ctx, arguments[0])
-    check_iteration_order(ctx, loop.domain, arguments[0])
-    kind = tag_native(builtin, SeqType(element.type, length_limit(ctx, max_iterations(ctx, (loop,)))), element.type)
-    return ir.Fold(kind, "seq", (loop,), element, None, ctx.new_site("capacity", node))
+        loops, element = loop_over(ctx, arguments[0])
+    check_iteration_order(ctx, loops[-1].domain, arguments[0])
+    kind = tag_native(builtin, SeqType(element.type, length_limit(ctx, max_iterations(ctx, loops))), element.type)
+    return ir.Fold(kind, "seq", loops, element, None, ctx.new_site("capacity", node))
 
 
 def _lower_set(
@@ -133,6 +174,8 @@ def _lower_set(
         return ir.Display(tag_native(builtin, kind, NOTHING), (), ctx.new_site("capacity", node))
     if isinstance(arguments[0], ast.GeneratorExp):
         return lower_comprehension_as(ctx, builtin, arguments[0], expected)
+    if is_only_iterable(ctx, arguments[0]):
+        return _collect_set(ctx, builtin, arguments[0], expected)
     lowered = ctx.lower(arguments[0])
     if isinstance(lowered, StaticValue):
         return _universal_set(ctx, builtin, domain_type(ctx, lowered, node), node)
@@ -151,6 +194,15 @@ def _lower_set(
     return ir.Fold(set_type, "set", (loop,), ir.Local(element, slot), None, ctx.new_site("capacity", node))
 
 
+def _collect_set(ctx: LoweringContext, builtin: type, source: ast.expr, expected: Type | None) -> ir.Expr:
+    """Build the set of the elements of an iterable that is not a value, such as `m.values()`."""
+    loops, element = lower_elements(ctx, source)
+    check_hashable(ctx, element, "be in a set", source)
+    kind = infer_set_type(element.type, length_limit(ctx, max_iterations(ctx, loops)), expected)
+    set_type = tag_native(builtin, kind, element.type)
+    return ir.Fold(set_type, "set", loops, element, None, ctx.new_site("capacity", source))
+
+
 def _universal_set(ctx: LoweringContext, builtin: type, element: Type, node: ast.AST) -> ir.Expr:
     """Build the set of all values of the type `element`."""
     return ir.Operate(tag_native(builtin, universal_set_type(ctx, element, node), element), "full", ())
@@ -161,8 +213,9 @@ def _lower_any_all(ctx: LoweringContext, kind: str, node: ast.Call) -> ir.Expr:
     if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp):
         return lower_quantifier(ctx, kind, source)
     with nested_scope(ctx):
-        loop, element = loop_over(ctx, source)
-        if element.type != BOOL:
-            hint = "iterating over a map yields its keys: write .values()" if is_state_map(ctx, source) else None
-            raise ctx.error("Q306", f"{kind} needs booleans", source, hint)
-        return ir.Fold(BOOL, kind, (loop,), element, None, ctx.new_site("range", node))
+        loops, element = loop_over(ctx, source)
+        if element.type != BOOL and is_state_map(ctx, source):
+            raise ctx.error(
+                "Q306", f"{kind} needs booleans", source, "iterating over a map yields its keys: write .values()"
+            )
+        return ir.Fold(BOOL, kind, loops, truth_value(ctx, element, source), None, ctx.new_site("range", node))

@@ -9,12 +9,19 @@ from quorate.compiler import builtin_hints, ir
 from quorate.compiler.lowering.builtin_calls import lower_builtin
 from quorate.compiler.lowering.collection_methods import lower_collection_method
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.functions import is_super_method, lower_helper_call
+from quorate.compiler.lowering.functions import (
+    is_super_method,
+    keyword_call_hint,
+    lower_helper_call,
+    reject_double_star,
+)
 from quorate.compiler.lowering.names import bind_class_attribute, closure_variables
 from quorate.compiler.lowering.scope import Lowered, Method, ModelRef, StaticValue
 from quorate.compiler.lowering.values import lower_as
 from quorate.data.errors import did_you_mean
 from quorate.language.actions import require, within
+from quorate.language.aliases import aliased_type
+from quorate.language.declarations import Declaration
 from quorate.language.enabled import EnabledError, derive_guard
 from quorate.language.properties.base import Property
 from quorate.language.types import RecordType, Type
@@ -35,6 +42,8 @@ def lower_call(ctx: LoweringContext, node: ast.Call, expected: Type | None) -> L
             return lower_helper_call(ctx, function, node)
         case StaticValue(RecordType() as record):
             return _construct_record(ctx, record, node)
+        case StaticValue(Declaration() as alias) if isinstance(kind := aliased_type(ctx.model, alias), RecordType):
+            return _construct_record(ctx, kind, node)
         case StaticValue(value) if value in (require, within):
             raise ctx.error("Q505", f"{value.__name__} cannot be used in an expression", node, "put it on its own line")
         case StaticValue(types.FunctionType() as helper) if not builtin_hints.is_stdlib_function(helper):
@@ -105,10 +114,10 @@ def _resolve_super(ctx: LoweringContext, node: ast.expr) -> tuple[tuple[type, ..
 
 
 def _construct_record(ctx: LoweringContext, record: RecordType, node: ast.Call) -> ir.Expr:
+    reject_double_star(ctx, node, record.fields)
+    call_hint = keyword_call_hint(node, record.fields)
     if node.args:
-        raise ctx.error(
-            "Q207", f"{record.name} takes its fields as keyword arguments", node.args[0], _call_hint(record)
-        )
+        raise ctx.error("Q207", f"{record.name} takes its fields as keyword arguments", node.args[0], call_hint)
     values = {keyword.arg: keyword.value for keyword in node.keywords}
     for keyword in node.keywords:
         if keyword.arg not in record.fields:
@@ -116,14 +125,9 @@ def _construct_record(ctx: LoweringContext, record: RecordType, node: ast.Call) 
             raise ctx.error("Q205", f"{record.name} has no field {keyword.arg}", keyword, hint)
     missing = [name for name in record.fields if name not in values]
     if missing:
-        raise ctx.error("Q206", f"{record.name} is missing {_list_fields(missing)}", node, _call_hint(record))
+        raise ctx.error("Q206", f"{record.name} is missing {_list_fields(missing)}", node, call_hint)
     return ir.Make(record, tuple(lower_as(ctx, values[name], kind) for name, kind in record.fields.items()))
 
 
 def _list_fields(names: list[str]) -> str:
     return f"the field{'s' if len(names) > 1 else ''} {', '.join(names)}"
-
-
-def _call_hint(record: RecordType) -> str:
-    """Return a hint that shows how to call the constructor of `record`."""
-    return f"write {record.name}({', '.join(f'{name}=...' for name in record.fields)})"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 
 from quorate.compiler.lowering.python_containers import inherit_tags, tag_result
+from quorate.compiler.lowering.tuples import are_tuples_of_one_length, tuple_type
 from quorate.language.types import (
     WIDE_INT,
     BagType,
@@ -59,6 +60,9 @@ def _join_shapes(left: Type, right: Type) -> Type | None:
         return None if inner is None else OptionType(inner)
     if isinstance(left, VersionType) or isinstance(right, VersionType):
         return join_versions(left, right)
+    if are_tuples_of_one_length(left, right):
+        items = list(map(_join_shapes, left.parts, right.parts))
+        return None if None in items else tuple_type(item for item in items if item is not None)
     match left, right:
         case IntType(), IntType():
             return int_range(min(left.lo, right.lo), max(left.hi, right.hi))
@@ -175,6 +179,8 @@ def is_assignable(source: Type, target: Type) -> bool:
         return is_assignable(source.of, target)
     if isinstance(source, VersionType) or isinstance(target, VersionType):
         return join_versions(source, target) == target
+    if are_tuples_of_one_length(source, target):
+        return all(map(is_assignable, source.parts, target.parts))
     match source, target:
         case IntType(), IntType():
             return True

@@ -6,9 +6,9 @@ import ast
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.lowering.coercion import BOOL, describe_type, int_bounds, set_op_type
-from quorate.compiler.lowering.collections import VIEW_METHODS, element_type, length_of
-from quorate.compiler.lowering.comparisons import compare_sets
+from quorate.compiler.lowering import desugar
+from quorate.compiler.lowering.coercion import describe_type, int_bounds, non_optional
+from quorate.compiler.lowering.collections import element_type, length_of
 from quorate.compiler.lowering.constant_lookups import lower_dict_method
 from quorate.compiler.lowering.constant_tables import is_dict_table
 from quorate.compiler.lowering.context import LoweringContext
@@ -17,9 +17,10 @@ from quorate.compiler.lowering.equality import equals
 from quorate.compiler.lowering.functions import positional_args
 from quorate.compiler.lowering.membership import lower_count
 from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
-from quorate.compiler.lowering.values import convert, describe_value, hoist, lower_value, network_type, unwrap
+from quorate.compiler.lowering.set_methods import COMBINING_METHODS, TESTING_METHODS, lower_set_method
+from quorate.compiler.lowering.values import hoist, lower_value, network_type, unwrap
 from quorate.data.errors import did_you_mean
-from quorate.language.types import BagType, IntType, SeqType, SetType, Type
+from quorate.language.types import BagType, IntType, RecordType, SeqType, SetType, Type
 
 MUTATING_METHODS = {
     "add": SetType | BagType,
@@ -41,6 +42,8 @@ def lower_collection_method(ctx: LoweringContext, node: ast.Call, function: ast.
         return None
     owner = unwrap(ctx, owner, function.value)
     kind = owner.type
+    if function.attr in ("_replace", "replace") and (hint := record_copy_hint(ctx, function.value, node)):
+        raise ctx.error("Q212", f"{describe_type(kind)} has no method {function.attr}", node, hint)
     if node.keywords and builtin_hints.hint_for_method(kind, function.attr, "", ""):
         raise unknown_method_error(ctx, function, kind, node)
     arguments = positional_args(ctx, node)
@@ -49,16 +52,13 @@ def lower_collection_method(ctx: LoweringContext, node: ast.Call, function: ast.
         return lower_count(ctx, owner, lower_value(ctx, arguments[0], element_type(ctx, kind, node)), node)
     if function.attr == "index" and len(arguments) == 1 and isinstance(kind, SeqType):
         return _lower_index_of(ctx, owner, lower_value(ctx, arguments[0], kind.element), node)
-    if function.attr == "isdisjoint" and len(arguments) == 1 and isinstance(kind, SetType):
-        return _lower_isdisjoint(ctx, owner, lower_value(ctx, arguments[0], kind), node)
-    if function.attr in ("issubset", "issuperset") and len(arguments) == 1 and isinstance(kind, SetType):
-        op = ast.LtE() if function.attr == "issubset" else ast.GtE()
-        return compare_sets(ctx, owner, op, lower_value(ctx, arguments[0], kind), node)
-    if function.attr in ("of", *VIEW_METHODS):
+    if function.attr in (*COMBINING_METHODS, *TESTING_METHODS) and isinstance(kind, SetType):
+        return lower_set_method(ctx, owner, function.attr, node)
+    if function.attr in desugar.VIEW_METHODS:
         raise ctx.error(
-            "Q405", f".{function.attr}() can only be iterated over", node, "use it in a `for` or comprehension"
+            "Q405", f".{function.attr}() can only be iterated over", node, f"write list({ast.unparse(node)})"
         )
-    if function.attr in ("add", "append", "discard", "send", "clear", "extend", "pop", "remove", "update"):
+    if function.attr in (*MUTATING_METHODS, *desugar.SET_UPDATES, "send", "remove"):
         hint = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on its own line"
         message = f".{function.attr}() changes the state, so it cannot be used in an expression"
         raise ctx.error("Q505", message, node, hint)
@@ -77,17 +77,14 @@ def unknown_method_error(ctx: LoweringContext, function: ast.Attribute, kind: Ty
     return ctx.error("Q212", f"{describe_type(kind)} has no method {function.attr}", node, hint)
 
 
-def _lower_isdisjoint(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.Call) -> ir.Expr:
-    common = (
-        set_op_type(left.type, right.type)
-        if isinstance(left.type, SetType) and isinstance(right.type, SetType)
-        else None
-    )
-    if common is None:
-        raise ctx.error("Q301", f"expected a set with the same element type, got {describe_value(right)}", node)
-    pair = (convert(ctx, left, common, node), convert(ctx, right, common, node))
-    overlap = ir.Operate(common, "intersection", pair, ctx.new_site("capacity", node))
-    return ir.Operate(BOOL, "eq", (length_of(ctx, overlap), ZERO))
+def record_copy_hint(ctx: LoweringContext, record: ast.expr, node: ast.Call) -> str | None:
+    """Return the constructor call that copies `record` with the keywords of `node`, or None if it is no record."""
+    kind = non_optional(lower_value(ctx, record).type)
+    if not isinstance(kind, RecordType) or kind.name is None:
+        return None
+    fields = {name: f"{ast.unparse(record)}.{name}" for name in kind.fields}
+    fields |= {keyword.arg: ast.unparse(keyword.value) for keyword in node.keywords if keyword.arg in kind.fields}
+    return f"write self.{kind.name}({', '.join(f'{name}={value}' for name, value in fields.items())})"
 
 
 def _lower_index_of(ctx: LoweringContext, sequence: ir.Expr, item: ir.Expr, node: ast.Call) -> ir.Expr:

@@ -19,7 +19,10 @@ from quorate.compiler.lowering.coercion import (
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.python_containers import inherit_tags, tag_native
 from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.tuples import is_mixed_tuple, make_mixed_tuple
 from quorate.compiler.lowering.values import (
+    adapt_tuple_literal,
+    alias_hint,
     as_value,
     check_hashable,
     convert,
@@ -29,6 +32,8 @@ from quorate.compiler.lowering.values import (
     lower_parameter,
     lower_value,
 )
+from quorate.language.aliases import aliased_type
+from quorate.language.declarations import Declaration
 from quorate.language.types import (
     UNBOUNDED,
     BagType,
@@ -45,32 +50,44 @@ from quorate.language.types import (
     version_types,
 )
 
-VIEW_METHODS = ("values", "keys", "items")
-
 
 def lower_display(ctx: LoweringContext, node: ast.expr, elements: list[ast.expr], expected: Type | None) -> ir.Expr:
-    type_class = SetType if isinstance(node, ast.Set) else SeqType
     if isinstance(expected, OptionType):
         expected = expected.of
     hint = expected.element if isinstance(expected, SetType | SeqType) else None
     values = [lower_value(ctx, element, hint) for element in elements]
+    return build_display(ctx, node, values, expected)
+
+
+def build_display(ctx: LoweringContext, node: ast.expr, values: list[ir.Expr], expected: Type | None = None) -> ir.Expr:
+    """Build a set, a list or a tuple, as `node` is, from its lowered elements."""
+    adapted = values
+    if (mixed := next((value.type for value in values if is_mixed_tuple(value.type)), None)) is not None:
+        adapted = [adapt_tuple_literal(value, mixed) for value in values]
     element_type: Type = NOTHING
-    for value in values:
+    for value in adapted:
         common = storage_join(element_type, value.type)
+        if common is None and isinstance(node, ast.Set | ast.List):
+            hint = "use a tuple, whose items may differ in type" if isinstance(node, ast.List) else None
+            raise ctx.error("Q309", "the elements have different types", node, hint)
         if common is None:
-            raise ctx.error("Q309", "the elements have different types", node)
+            return make_mixed_tuple(values)
         element_type = common
-    if hint is not None and is_subtype(element_type, hint):
-        element_type = inherit_tags(hint, element_type)
-    parts = tuple(convert(ctx, value, element_type, node) for value in values)
-    if type_class is SeqType:
+    if isinstance(expected, SetType | SeqType) and is_subtype(element_type, expected.element):
+        element_type = inherit_tags(expected.element, element_type)
+    parts = tuple(convert(ctx, value, element_type, node) for value in adapted)
+    if not isinstance(node, ast.Set):
         builtin = list if isinstance(node, ast.List) else tuple
         seq_type = tag_native(builtin, SeqType(element_type, len(parts)), element_type)
         return ir.Display(seq_type, parts, ctx.new_site("capacity", node))
-    for value, element in zip(values, elements, strict=True):
+    for value, element in zip(values, node.elts, strict=True):
         check_hashable(ctx, value, "be in a set", element)
     kind = infer_set_type(element_type, len(parts), expected)
     return ir.Display(tag_native(set, kind, element_type), parts, ctx.new_site("capacity", node))
+
+
+def build_tuple(ctx: LoweringContext, values: list[ir.Expr], location: ast.AST) -> ir.Expr:
+    return build_display(ctx, ast.copy_location(ast.Tuple([], ast.Load()), location), values)
 
 
 def element_type(ctx: LoweringContext, kind: Type, node: ast.AST) -> Type:
@@ -79,11 +96,15 @@ def element_type(ctx: LoweringContext, kind: Type, node: ast.AST) -> Type:
             return kind.element
         case MapType() if isinstance(kind.value_type, SeqType) and isinstance(kind.value_type.element, UnionType):
             return kind.value_type.element
+    if is_mixed_tuple(kind):
+        raise ctx.error("Q309", "the elements have different types", node, "unpack the tuple: a, b = ...")
     raise ctx.error("Q401", f"{describe_type(kind)} has no elements", node)
 
 
 def domain_type(ctx: LoweringContext, domain: StaticValue, node: ast.AST) -> Type:
     """Return the finite type whose values a loop over a compile-time object, such as an enum class, visits."""
+    if isinstance(domain.value, Declaration):
+        return domain_type(ctx, StaticValue(resolve_alias(ctx, domain.value, node)), node)
     if isinstance(domain.value, Type) and not isinstance(domain.value, NothingType):
         if version_types(domain.value):
             message = f"{domain.value.describe()} has infinitely many values"
@@ -95,6 +116,15 @@ def domain_type(ctx: LoweringContext, domain: StaticValue, node: ast.AST) -> Typ
         message = f"{format_object(domain.value)} has infinitely many values"
         raise ctx.error("Q402", message, node, "iterate over range(...) instead")
     raise ctx.error("Q401", f"{format_object(domain.value)} cannot be iterated over", node)
+
+
+def resolve_alias(ctx: LoweringContext, declared: Declaration, node: ast.AST) -> Type:
+    """Return the type of the model that a module-level name such as `Server = Raft.Server` refers to."""
+    kind = aliased_type(ctx.model, declared)
+    if kind is None:
+        message = f"{ast.unparse(node)} is not an alias of a type of {type(ctx.model).__name__}"
+        raise ctx.error("Q401", message, node, alias_hint(ctx, declared))
+    return kind
 
 
 def universal_set_type(ctx: LoweringContext, element: Type, node: ast.AST) -> SetType:

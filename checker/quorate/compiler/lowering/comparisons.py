@@ -11,7 +11,8 @@ from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.equality import equals, not_equals
 from quorate.compiler.lowering.membership import lower_membership
-from quorate.compiler.lowering.operators import INFIX_OPERATORS, apply_op, lower_operands
+from quorate.compiler.lowering.operators import lower_operands
+from quorate.compiler.lowering.ordering import compare_lexicographically, compare_order
 from quorate.compiler.lowering.scope import StaticValue
 from quorate.compiler.lowering.values import (
     common_type,
@@ -20,9 +21,8 @@ from quorate.compiler.lowering.values import (
     lower_value,
     network_type,
     to_constant,
-    unwrap_optional_of,
 )
-from quorate.language.types import BoolType, EnumType, IntType, NodeType, NothingType, SeqType, SetType
+from quorate.language.types import BoolType, EnumType, NothingType, SetType
 
 
 def lower_comparison(ctx: LoweringContext, node: ast.Compare) -> ir.Expr:
@@ -53,7 +53,7 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
         return negate(equals(ctx, first, second, node))
     if networks is None and isinstance(first.type, SetType) and isinstance(second.type, SetType):
         return compare_sets(ctx, first, op, second, node)
-    return _compare_order(ctx, first, op, second, node)
+    return compare_order(ctx, first, op, second, node)
 
 
 def _compare_tuples(
@@ -62,33 +62,7 @@ def _compare_tuples(
     """Compare two tuple displays lexicographically."""
     prelude: list[ir.Assign] = []
     lefts, rights = ([hoist(ctx, lower_value(ctx, e), prelude) for e in side] for side in zip(*pairs, strict=True))
-    result: ir.Expr = ir.Const(BOOL, isinstance(op, ast.LtE | ast.GtE))
-    for first, second in reversed(list(zip(lefts, rights, strict=True))):
-        numbers = (apply_op(ctx, "int", (x,), node) if x.type == BOOL else x for x in (first, second))
-        if_unequal = _compare_order(ctx, next(numbers), op, next(numbers), node)
-        result = ir.Choose(BOOL, equals(ctx, first, second, node), result, if_unequal)
-    return with_prelude(prelude, result)
-
-
-def _compare_order(ctx: LoweringContext, first: ir.Expr, op: ast.cmpop, second: ir.Expr, node: ast.AST) -> ir.Expr:
-    """Lower `<`, `<=`, `>` or `>=` between two numbers or two nodes of a non-symmetric type."""
-    if isinstance(first.type, SeqType) and isinstance(second.type, SeqType):
-        hint = "write out both tuples with the same length, as in (a[0], a[1]) <= (b[0], b[1])"
-        raise ctx.error("Q305", "sequences cannot be ordered", node, hint)
-    first = unwrap_optional_of(ctx, first, NodeType, node)
-    second = unwrap_optional_of(ctx, second, NodeType, node)
-    if isinstance(first.type, NodeType) and first.type == second.type:
-        if first.type.symmetric:
-            raise ctx.error(
-                "Q307",
-                f"the nodes of {first.type.describe()} are symmetric, so they have no order",
-                node,
-                "declare symmetric=False",
-            )
-        ranks = IntType(0, first.type.cardinality - 1)
-        first = ir.Operate(ranks, "rank", (first,))
-        second = ir.Operate(ranks, "rank", (second,))
-    return apply_op(ctx, INFIX_OPERATORS[type(op)], (first, second), node)
+    return with_prelude(prelude, compare_lexicographically(ctx, lefts, op, rights, node))
 
 
 def _compare_static(ctx: LoweringContext, left: ast.expr, right: ast.expr, *, by_identity: bool) -> bool | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 
 from quorate.compiler import ir
+from quorate.compiler.builtin_hints import RECORD_HINT
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_range
 from quorate.compiler.lowering.collections import check_iteration_order, is_subtype, length_limit
 from quorate.compiler.lowering.conditions import lower_condition
@@ -22,7 +23,9 @@ AnyComprehension = ast.GeneratorExp | ast.SetComp | ast.ListComp | ast.DictComp
 
 def lower_comprehension(ctx: LoweringContext, node: AnyComprehension, expected: Type | None) -> ir.Expr:
     if isinstance(node, ast.GeneratorExp):
-        raise ctx.error("Q403", "a generator is not a value", node, "pass it to any, all, sum, min, max, set or list")
+        raise ctx.error(
+            "Q403", "a generator is not a value", node, "pass it to any, all, sum, min, max, next, sorted, set or list"
+        )
     if isinstance(node, ast.DictComp):
         return _lower_dict_comprehension(ctx, node, expected)
     return lower_comprehension_as(ctx, set if isinstance(node, ast.SetComp) else list, node, expected)
@@ -74,7 +77,7 @@ def _lower_dict_comprehension(ctx: LoweringContext, node: ast.DictComp, expected
                 "Q404",
                 "a dict comprehension must cover every key of the map",
                 node,
-                "write {k: ... for k in self.Keys} over all keys",
+                "write {k: ... if ... else None for k in self.Keys} over all keys, with None for an absent one",
             )
         value_type = expected.value_type if isinstance(expected, MapType) else None
         value = lower_value(ctx, node.value, value_type)
@@ -88,6 +91,8 @@ def lower_dict_display(ctx: LoweringContext, node: ast.Dict, expected: Type | No
     """Lower a dict display, whose keys must be constants that cover the whole key type."""
     expected = expected.of if isinstance(expected, OptionType) else expected
     target = expected if isinstance(expected, MapType) else None
+    if target is None and all(isinstance(key, ast.Constant) and isinstance(key.value, str) for key in node.keys):
+        raise ctx.error("Q106", "a dict with string keys is not supported in a model", node, RECORD_HINT)
     keys = [lower_value(ctx, key, target and target.key_type) for key in node.keys if key is not None]
     kind = target.key_type if target else keys[0].type if keys else NOTHING
     constant_keys = {key.value for key in keys if isinstance(key, ir.Const) and is_subtype(key.type, kind)}

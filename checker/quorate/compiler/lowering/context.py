@@ -9,9 +9,10 @@ from typing import Any, Protocol
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CascadingError, CompileError
-from quorate.compiler.lowering.coercion import describe_type, storage_join
+from quorate.compiler.lowering.coercion import describe_type, non_optional, storage_join
 from quorate.compiler.lowering.python_containers import container_tags, inherit_tags
 from quorate.compiler.lowering.scope import Lowered, Scope, SharedScope
+from quorate.compiler.lowering.tuples import is_mixed_tuple, tuple_type
 from quorate.data.errors import Diagnostic, Span
 from quorate.language.types import WIDE_INT, IntType, OptionType, SeqType, Type, VersionType
 
@@ -55,6 +56,8 @@ class LoweringContext:
         # Types of the named locals from earlier passes, indexed by allocation order.
         self.inferred_types: dict[int, Type] = {}
         self.passes = 0
+        # True if the bodies of statements with a faulty header are lowered too, only to report their errors.
+        self.reports_nested_errors = False
         self.call_stack: list[Any] = []
         self.scope: Scope
         self.start_pass()
@@ -65,6 +68,7 @@ class LoweringContext:
         self.named_slots: dict[int, int] = {}
         self.label_count = 0
         self.types_changed = False
+        self.has_skipped_bodies = False
         self.passes += 1
         self.sites: list[ir.Site] = []
         self.diagnostics: list[Diagnostic] = []
@@ -107,6 +111,9 @@ class LoweringContext:
         """Extend the type of a named local to include `new`, and return the result."""
         old = self.slot_types[slot]
         joined = new if old is None else storage_join(old, new)
+        if joined is None and old is not None and _may_be_mixed_tuple(old, new):
+            # The next pass rebuilds a literal such as `(0, None)` as a mixed tuple, or reports the clash.
+            joined = new
         if joined is None:
             raise self.error(
                 "Q309",
@@ -142,6 +149,13 @@ class LoweringContext:
         return self.error(code, f"{construct} is not supported in a model", node, hint)
 
 
+def _may_be_mixed_tuple(old: Type, new: Type) -> bool:
+    """Return True if `old` may be the type of a tuple literal that has the length of the mixed tuple `new`."""
+    old = non_optional(old)
+    new = non_optional(new)
+    return isinstance(old, SeqType) and old.made_as == {tuple} and is_mixed_tuple(new) and old.max_len == len(new.parts)
+
+
 def widen_type(kind: Type) -> Type:
     """Widen the integer ranges in a type to `WIDE_INT`, so that type inference converges."""
     match kind:
@@ -153,4 +167,4 @@ def widen_type(kind: Type) -> Type:
             return OptionType(widen_type(kind.of))
         case SeqType():
             return SeqType(widen_type(kind.element), kind.max_len)
-    return kind
+    return tuple_type(map(widen_type, kind.parts)) if is_mixed_tuple(kind) else kind

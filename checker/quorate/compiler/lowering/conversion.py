@@ -6,9 +6,11 @@ from collections.abc import Callable, Sequence
 
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL, non_optional
+from quorate.compiler.lowering.tuples import is_mixed_tuple, tuple_items
 from quorate.language.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type, UnionType
 
 ZERO = ir.Const(IntType(0, 0), 0)
+ONE = ir.Const(IntType(1, 1), 1)
 
 
 def with_prelude(prelude: Sequence[ir.Statement], result: ir.Expr) -> ir.Expr:
@@ -23,9 +25,9 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
         return value
     inner = non_optional(source)
     inner_target = non_optional(target)
-    if not isinstance(inner, SetType | SeqType | BagType | MapType) and not (
-        isinstance(inner, UnionType) and isinstance(inner_target, UnionType) and inner != inner_target
-    ):
+    is_other_union = isinstance(inner, UnionType) and isinstance(inner_target, UnionType) and inner != inner_target
+    is_other_tuple = is_mixed_tuple(inner) and inner != inner_target
+    if not isinstance(inner, SetType | SeqType | BagType | MapType) and not is_other_union and not is_other_tuple:
         return ir.Convert(target, value, site)
     if isinstance(source, OptionType):
         option = ir.Local(source, new_slot(source))
@@ -35,6 +37,11 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
         return ir.Do(target, (ir.Assign(option.slot, value),), result)
     if isinstance(target, OptionType):
         return ir.Convert(target, build_conversion(value, target.of, site, new_slot), site)
+    if is_other_tuple:
+        temp = ir.Local(inner, new_slot(inner))
+        pairs = zip(tuple_items(temp), target.parts, strict=True)
+        items = tuple(build_conversion(item, kind, site, new_slot) for item, kind in pairs)
+        return ir.Do(target, (ir.Assign(temp.slot, value),), ir.Make(target, items))
     if isinstance(inner, UnionType):
         temp = ir.Local(inner, new_slot(inner))
         shared = [member for member in inner.options if member.name in inner_target.variant_names]  # type: ignore[attr-defined]

@@ -9,6 +9,15 @@ from typing import Any, cast
 from quorate.compiler.source import assigned_names
 from quorate.language.transform.text_templates import parse_statements, replace_variables
 
+VIEW_METHODS = ("values", "keys", "items", "of")
+SET_UPDATES = {
+    "update": "union",
+    "intersection_update": "intersection",
+    "difference_update": "difference",
+    "symmetric_difference_update": "symmetric_difference",
+}
+"""The methods that update a set in place, each with the method that returns the same result as a new set."""
+
 
 def split_assignment(node: ast.Assign) -> list[ast.stmt] | None:
     """Split `a, b = x, y` or `a = b = x` into simple assignments: values first, then targets from left to right.
@@ -42,9 +51,7 @@ def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
     parts: list[ast.expr] = []
     for item in node.elts:
         if isinstance(item, ast.Starred):
-            # Embed the builtin itself, in case the model's file shadows its name.
-            function = ast.copy_location(ast.Constant(cast("Any", builtin)), item)
-            parts.append(ast.copy_location(ast.Call(function, [item.value], []), item))
+            parts.append(ast.copy_location(call_builtin(builtin, item.value), item))
         else:
             parts.append(_literal_of_same_kind(node, [item]))
     operator = ast.BitOr() if isinstance(node, ast.Set) else ast.Add()
@@ -52,6 +59,12 @@ def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
     for part in parts[1:]:
         result = ast.copy_location(ast.BinOp(result, operator, part), node)
     return result
+
+
+def call_builtin(builtin: type, argument: ast.expr) -> ast.Call:
+    """Build `builtin(argument)`. The call embeds the builtin itself, in case the model's file shadows its name."""
+    function = ast.copy_location(ast.Constant(cast("Any", builtin)), argument)
+    return ast.copy_location(ast.Call(function, [argument], []), argument)
 
 
 def _literal_of_same_kind(node: ast.List | ast.Tuple | ast.Set, elements: list[ast.expr]) -> ast.expr:
@@ -199,6 +212,11 @@ def make_assign(target: ast.expr, value: ast.expr) -> ast.stmt:
     return ast.copy_location(ast.Assign([target], value), target)
 
 
+def is_view_call(node: ast.expr) -> bool:
+    """Return True for a call such as `m.items()` or `network.of(T)`, whose result can only be iterated over."""
+    return isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in VIEW_METHODS
+
+
 def is_values_call(node: ast.Call) -> bool:
     return isinstance(node.func, ast.Attribute) and node.func.attr == "values" and not node.args
 
@@ -224,6 +242,20 @@ def expand_insert_or_remove(seq: ast.expr, method: str, arguments: list[ast.expr
             parts = {"S": seq, "I": index, "X": value}
             return [*prelude, *parse_statements("S = S[:I] + (X,) + S[I:]", location, parts)]
     return []
+
+
+def set_update_as_value(call: ast.Call, function: ast.Attribute) -> ast.expr:
+    """Rewrite `s.update(t)` as `s.union(t)`, and likewise for the other `SET_UPDATES`."""
+    method = ast.copy_location(ast.Attribute(function.value, SET_UPDATES[function.attr], ast.Load()), function)
+    return ast.copy_location(ast.Call(method, call.args, call.keywords), call)
+
+
+def fromkeys_as_comprehension(call: ast.Call, keys: ast.expr, value: ast.expr | None) -> ast.expr:
+    """Rewrite `dict.fromkeys(keys, value)` as `{k: value for k in keys}`."""
+    name = "the key"  # Not an identifier, so it cannot capture a name in `value`.
+    loop = ast.comprehension(ast.copy_location(ast.Name(name, ast.Store()), keys), keys, [], 0)
+    key = ast.copy_location(ast.Name(name, ast.Load()), keys)
+    return ast.copy_location(ast.DictComp(key, value or ast.copy_location(ast.Constant(None), call), [loop]), call)
 
 
 def mutation_as_operator(owner: ast.expr, method: str, item: ast.expr, location: ast.AST) -> ast.expr | None:

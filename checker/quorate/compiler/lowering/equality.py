@@ -11,7 +11,7 @@ from quorate.compiler.lowering import type_error_hints
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, join, storage_join
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.python_containers import has_list_tuple_mismatch
-from quorate.compiler.lowering.values import convert, describe_value, lower_value
+from quorate.compiler.lowering.values import adapt_tuple_literal, convert, describe_value, lower_value
 from quorate.compiler.redeclared_types import find_type_clash
 from quorate.language.types import OptionType, Type
 
@@ -20,6 +20,8 @@ def equals(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -
     if left.type == right.type == OptionType(NOTHING):
         # So far, type inference has seen only None on both sides.
         return ir.Const(BOOL, True)
+    left = adapt_tuple_literal(left, right.type)
+    right = adapt_tuple_literal(right, left.type)
     common = join(left.type, right.type)
     if common is None:
         raise incomparable_error(ctx, left, right, node)

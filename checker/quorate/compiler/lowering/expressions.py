@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import ast
-from functools import partial
 
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.calls import lower_call
 from quorate.compiler.lowering.collections import lower_display
 from quorate.compiler.lowering.comparisons import lower_comparison
 from quorate.compiler.lowering.comprehensions import lower_comprehension, lower_dict_display
-from quorate.compiler.lowering.conditions import lower_and_or, lower_boolean, lower_if_expression
+from quorate.compiler.lowering.conditions import lower_and_or, lower_if_expression
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.names import lower_literal, resolve_reference
 from quorate.compiler.lowering.operators import lower_binary, lower_unary
@@ -48,7 +47,7 @@ def lower_expression(ctx: LoweringContext, node: ast.expr, expected: Type | None
         case ast.UnaryOp():
             return lower_unary(ctx, node)
         case ast.BoolOp():
-            return lower_and_or(ctx, node, partial(lower_boolean, ctx))
+            return lower_and_or(ctx, node, expected)
         case ast.Compare():
             return lower_comparison(ctx, node)
         case ast.IfExp():

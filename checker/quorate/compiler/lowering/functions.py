@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import inspect
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from types import FunctionType
 from typing import Any
@@ -15,12 +16,23 @@ from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.scope import Binding, Lowered, Method, ModelRef, Scope, StaticValue
-from quorate.compiler.lowering.values import convert, lower_value, to_constant
+from quorate.compiler.lowering.values import adapt_tuple_literal, convert, lower_value, to_constant
 from quorate.compiler.source import SourceFunction
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 
 Body = tuple[ir.Statement, ...]
+
+BUILTIN_SIGNATURES: dict[str, Callable[..., None]] = {
+    "dict.fromkeys": lambda iterable, value=None, /: None,
+    "divmod": lambda x, y, /: None,
+    "enumerate": lambda iterable, start=0: None,
+    "iter": lambda iterable, /: None,
+    "next": lambda iterator, default=..., /: None,
+    "reversed": lambda sequence, /: None,
+    "sorted": lambda iterable, /, *, key=None, reverse=False: None,
+}
+"""Stand-ins with the supported parameters of builtins, many of which have no signature that `inspect` can read."""
 
 
 def lower_return(ctx: LoweringContext, node: ast.Return) -> list[ir.Statement]:
@@ -124,6 +136,7 @@ def _bind_arguments(
     ctx: LoweringContext, name: str, parameters: list[str], scope: Scope, node: ast.Call
 ) -> list[ir.Statement]:
     """Bind the arguments of a call in the callee's `scope`, and return the statements that evaluate them."""
+    reject_double_star(ctx, node, parameters)
     passed: dict[str, ast.expr] = dict(zip(parameters, node.args, strict=False))
     duplicates = [keyword for keyword in node.keywords if keyword.arg in passed]
     passed |= {str(keyword.arg): keyword.value for keyword in node.keywords}
@@ -159,6 +172,17 @@ def _bind_arguments(
     return prelude
 
 
+def reject_double_star(ctx: LoweringContext, node: ast.Call, names: Iterable[str]) -> None:
+    """Reject `**fields` in a call that takes the keywords `names`."""
+    for keyword in node.keywords:
+        if keyword.arg is None:
+            raise ctx.unsupported(keyword, "'**' in a call", keyword_call_hint(node, names))
+
+
+def keyword_call_hint(node: ast.Call, names: Iterable[str]) -> str:
+    return f"write {ast.unparse(node.func)}({', '.join(f'{name}=...' for name in names)})"
+
+
 def _lower_default(ctx: LoweringContext, value: Any, node: ast.Call) -> Lowered:
     table = table_literal(value, node)
     return StaticValue(value) if table is None else ctx.lower(table)
@@ -166,6 +190,7 @@ def _lower_default(ctx: LoweringContext, value: Any, node: ast.Call) -> Lowered:
 
 def assign_name(ctx: LoweringContext, name: str, slot: int, value: ir.Expr, node: ast.AST) -> ir.Statement:
     """Bind `name` to `slot`, extend the slot's type to hold `value`, and return the assignment."""
+    value = adapt_tuple_literal(value, ctx.slot_types[slot])
     kind = ctx.extend_slot_type(slot, value.type, node)
     ctx.narrowed.pop(slot, None)
     ctx.scope.names[name] = slot
@@ -177,6 +202,34 @@ def positional_args(ctx: LoweringContext, node: ast.Call) -> list[ast.expr]:
     if node.keywords:
         raise ctx.error("Q210", "this call takes no keyword arguments", node)
     return node.args
+
+
+def called_builtin(ctx: LoweringContext, node: ast.expr) -> Any:
+    """Return the built-in function or class that `node` calls by name, or None for any other expression."""
+    if not isinstance(node, ast.Call) or not isinstance(node.func, ast.Name):
+        return None
+    callee = ctx.lower(node.func)
+    is_builtin = isinstance(callee, StaticValue) and getattr(callee.value, "__module__", None) == "builtins"
+    return callee.value if isinstance(callee, StaticValue) and is_builtin else None
+
+
+def bind_builtin_arguments(ctx: LoweringContext, node: ast.Call, name: str) -> dict[str, ast.expr]:
+    """Map the parameters of a builtin in `BUILTIN_SIGNATURES` to the arguments that a call passes."""
+    signature = inspect.signature(BUILTIN_SIGNATURES[name])
+    try:
+        return signature.bind(*node.args, **{str(keyword.arg): keyword.value for keyword in node.keywords}).arguments
+    except TypeError:
+        raise ctx.error("Q210", f"{name} takes the arguments {signature}", node) from None
+
+
+def split_key_function(key: ast.expr) -> tuple[str, ast.expr]:
+    """Return a parameter name and a body for the `key=` of `min`, `max` or `sorted`."""
+    match key:
+        case ast.Lambda(ast.arguments(posonlyargs=[], args=[parameter], vararg=None, kwonlyargs=[], kwarg=None), body):
+            return parameter.arg, body
+    name = "an element"  # Not an identifier, so it cannot capture a name in `key`.
+    element = ast.copy_location(ast.Name(name, ast.Load()), key)
+    return name, ast.copy_location(ast.Call(key, [element], []), key)
 
 
 def lower_helper_call(ctx: LoweringContext, method: Method, node: ast.Call) -> ir.Expr:

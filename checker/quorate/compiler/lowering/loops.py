@@ -4,18 +4,29 @@ from __future__ import annotations
 
 import ast
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import int_bounds, int_range
-from quorate.compiler.lowering.collections import VIEW_METHODS, domain_type, element_type, length_of, lower_display
+from quorate.compiler.lowering.collections import domain_type, element_type, length_of, lower_display
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.constant_lookups import expand_table, is_set_of_rows, table_columns
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.conversion import ONE, ZERO
+from quorate.compiler.lowering.iterators import (
+    Row,
+    check_range_arguments,
+    is_positional,
+    lower_indexable,
+    lower_integer,
+    position_loop,
+)
+from quorate.compiler.lowering.loop_targets import bind_target
 from quorate.compiler.lowering.scope import StaticValue
 from quorate.compiler.lowering.unions import narrow_types, narrowing_scope
 from quorate.compiler.lowering.values import (
@@ -25,21 +36,39 @@ from quorate.compiler.lowering.values import (
     lower_value,
     network_type,
     unwrap,
-    unwrap_optional_of,
 )
-from quorate.language.types import IntType, MapType, SeqType, VersionType
+from quorate.language.types import IntType, MapType, SeqType
 
 
 def lower_loops(ctx: LoweringContext, generators: list[ast.comprehension]) -> list[ir.Loop]:
     loops = []
     for generator in generators:
-        slot, domain, lets = bind_loop_target(ctx, generator.target, generator.iter)
+        *outer, loop = _lower_clause(ctx, generator.target, generator.iter)
         conditions: tuple[ir.Expr, ...] = ()
         for condition in generator.ifs:
             conditions = (*conditions, lower_condition(ctx, condition))
             narrow_types(ctx, condition, True)
-        loops.append(ir.Loop(slot, domain, lets, conditions))
+        loops += [*outer, replace(loop, conditions=conditions)]
     return loops
+
+
+def _lower_clause(ctx: LoweringContext, target: ast.expr, source: ast.expr) -> tuple[ir.Loop, ...]:
+    """Lower one `for` clause of a comprehension, without its filters."""
+    if not is_positional(ctx, source):
+        return (ir.Loop(*bind_loop_target(ctx, target, source), ()),)
+    setup: list[ir.Assign] = []
+    loop = ir.Loop(*_bind_positions(ctx, target, source, setup), ())
+    # A comprehension has no statements, so a loop with a single iteration evaluates the operands.
+    once = ir.Loop(ctx.new_slot(ZERO.type), ir.Range(ZERO.type, ZERO, ONE), tuple(setup), ())
+    return once, loop
+
+
+def lower_elements(ctx: LoweringContext, source: ast.expr) -> tuple[tuple[ir.Loop, ...], ir.Expr]:
+    """Return the loops over an iterable or a generator, and the expression for the current element."""
+    with nested_scope(ctx):
+        if isinstance(source, ast.GeneratorExp):
+            return tuple(lower_loops(ctx, source.generators)), lower_value(ctx, source.elt)
+        return loop_over(ctx, source)
 
 
 @contextmanager
@@ -68,11 +97,10 @@ def max_iterations(ctx: LoweringContext, loops: tuple[ir.Loop, ...]) -> int:
     return count
 
 
-def loop_over(ctx: LoweringContext, source: ast.expr) -> tuple[ir.Loop, ir.Expr]:
-    """Return a loop over the iterable `source`, and the expression for its current element."""
+def loop_over(ctx: LoweringContext, source: ast.expr) -> tuple[tuple[ir.Loop, ...], ir.Expr]:
+    """Return the loops over the iterable `source`, and the expression for its current element."""
     name = ast.copy_location(ast.Name("·", ast.Load()), source)
-    slot, domain, lets = bind_loop_target(ctx, name, source)
-    return ir.Loop(slot, domain, lets, ()), lower_value(ctx, name)
+    return _lower_clause(ctx, name, source), lower_value(ctx, name)
 
 
 def loop_over_value(ctx: LoweringContext, value: ir.Expr, node: ast.AST) -> tuple[ir.Loop, ir.Expr]:
@@ -88,6 +116,8 @@ def bind_loop_target(
 
     Pass `prelude` if the loop body may write to the state. It receives the snapshots to take before the loop.
     """
+    if prelude is not None and is_positional(ctx, source):
+        return _bind_positions(ctx, target, source, prelude)
     if isinstance(target, ast.Tuple) and (columns := table_columns(ctx, len(target.elts), source)):
         return _bind_rows(ctx, target, columns, source, prelude)
     domain, view = _lower_iterable(ctx, source)
@@ -99,22 +129,31 @@ def bind_loop_target(
         view = frozen if isinstance(view, ir.Expr) else [frozen]
     slot = ctx.new_slot(domain.type)
     value: ir.Expr = ir.Local(domain.type, slot)
-    if view == "keys" and isinstance(target, ast.Tuple) and is_set_of_rows(ctx, len(target.elts), source):
-        assert isinstance(domain.type, SeqType)
+    is_table = isinstance(target, ast.Tuple) and is_set_of_rows(ctx, len(target.elts), source)
+    if is_table and isinstance(target, ast.Tuple) and isinstance(domain.type, SeqType):
         kind = domain.type.element
         indices = _column_indices(target)
-        values = [ir.Index(kind, value, index, ctx.new_site("index", source)) for index in indices]
+        values = tuple(ir.Index(kind, value, index, ctx.new_site("index", source)) for index in indices)
         return _bind_names(ctx, target, values, slot, domain)
     if view == "keys":
-        return _bind_names(ctx, target, [value], slot, domain)
+        return _bind_names(ctx, target, value, slot, domain)
     if isinstance(view, ir.Expr):
         assert isinstance(view.type, MapType)
         item = ir.Index(view.type.value_type, view, value, ctx.new_site("key", source))
-        return _bind_names(ctx, target, [item], slot, domain)
+        return _bind_names(ctx, target, item, slot, domain)
     mapping = view[0]
     assert isinstance(mapping.type, MapType)
     item = ir.Index(mapping.type.value_type, mapping, value, ctx.new_site("key", source))
-    return _bind_names(ctx, target, [value, item], slot, domain)
+    return _bind_names(ctx, target, (value, item), slot, domain)
+
+
+def _bind_positions(
+    ctx: LoweringContext, target: ast.expr, source: ast.expr, setup: list[ir.Assign]
+) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
+    """Iterate over the positions of an iterable such as `zip(a, b)`, whose operands `setup` evaluates."""
+    items = lower_indexable(ctx, source, setup)
+    position, domain = position_loop(ctx, items.length)
+    return _bind_names(ctx, target, items.row_at(position), position.slot, domain)
 
 
 def _bind_rows(
@@ -139,25 +178,14 @@ def _bind_rows(
         row = ir.Local(indices, slot)
         cells.append(ir.Index(element_type(ctx, values.type, source), values, row, ctx.new_site("index", source)))
     ends = ZERO, ir.Const(IntType(row_count, row_count), row_count)
-    return _bind_names(ctx, target, cells, slot, ir.Range(indices, *ends))
+    return _bind_names(ctx, target, tuple(cells), slot, ir.Range(indices, *ends))
 
 
 def _bind_names(
-    ctx: LoweringContext, target: ast.expr, values: Sequence[ir.Expr], slot: int, domain: ir.Domain
+    ctx: LoweringContext, target: ast.expr, row: Row, slot: int, domain: ir.Domain
 ) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
-    targets = target.elts if isinstance(target, ast.Tuple) else [target]
-    if len(targets) != len(values) or not all(isinstance(name, ast.Name) for name in targets):
-        raise ctx.unsupported(target, "this loop target", "use one name, or two with map.items()", "Q107")
-    lets = []
-    for name, value in zip(targets, values, strict=True):
-        assert isinstance(name, ast.Name)
-        if isinstance(value, ir.Local):
-            ctx.scope.names[name.id] = value.slot
-        else:
-            value_slot = ctx.new_slot(value.type)
-            lets.append(ir.Assign(value_slot, value))
-            ctx.scope.names[name.id] = value_slot
-        ctx.scope.assigned.add(name.id)
+    lets: list[ir.Assign] = []
+    bind_target(ctx, target, row, lets)
     return slot, domain, tuple(lets)
 
 
@@ -170,7 +198,7 @@ def _lower_iterable(ctx: LoweringContext, source: ast.expr) -> tuple[ir.Domain, 
     if isinstance(source, ast.Call):
         if isinstance(source.func, ast.Name) and ctx.lower(source.func) == StaticValue(range):
             return _range_domain(ctx, source), "keys"
-        if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *VIEW_METHODS):
+        if isinstance(source.func, ast.Attribute) and desugar.is_view_call(source):
             return _method_call_domain(ctx, source, source.func)
         if (endless := _infinite_iterator_name(ctx, source.func)) is not None:
             hint = "iterate over range(...) instead"
@@ -204,25 +232,13 @@ def _infinite_iterator_name(ctx: LoweringContext, function: ast.expr) -> str | N
 
 
 def _range_domain(ctx: LoweringContext, source: ast.Call) -> ir.Range:
-    arguments = source.args
-    if source.keywords or not arguments:
-        raise ctx.error("Q210", "range takes one or two positional arguments", source)
-    if len(arguments) > 2:
-        raise ctx.unsupported(source, "a range with a step", "multiply inside the loop")
-    values = [_range_bound(ctx, argument) for argument in arguments]
+    check_range_arguments(ctx, source)
+    values = [lower_integer(ctx, argument, "range") for argument in source.args]
     start: ir.Expr = values[0] if len(values) == 2 else ZERO
     stop = values[-1]
     lo = int_bounds(start.type)[0]
     hi = int_bounds(stop.type)[1]
     return ir.Range(int_range(lo, max(lo, hi - 1)), start, stop)
-
-
-def _range_bound(ctx: LoweringContext, node: ast.expr) -> ir.Expr:
-    value = unwrap_optional_of(ctx, lower_value(ctx, node), IntType, node)
-    if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
-        hint = "iterate over a variable that holds versions" if isinstance(value.type, VersionType) else None
-        raise ctx.error("Q305", f"range needs integers, got {describe_value(value)}", node, hint)
-    return value
 
 
 def _method_call_domain(ctx: LoweringContext, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:

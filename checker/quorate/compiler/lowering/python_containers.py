@@ -8,8 +8,9 @@ engines ignore this tag, and it does not affect type equality.
 from __future__ import annotations
 
 import copy
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
+from quorate.compiler.lowering.tuples import are_tuples_of_one_length, is_mixed_tuple, tuple_type
 from quorate.language.types import MapType, OptionType, SeqType, SetType, Type
 
 Shape = TypeVar("Shape", bound=Type)
@@ -28,6 +29,8 @@ def tag_native(builtin: type, shape: Shape, item_type: Type) -> Shape:
 def inherit_tags(shape: Shape, *sources: Type) -> Shape:
     """Return the type `shape`, marked at each nesting level with the Python containers that `sources` may be."""
     unwrapped = [source.of if isinstance(source, OptionType) else source for source in sources]
+    if is_mixed_tuple(shape):
+        return cast("Shape", _inherit_item_tags(shape, unwrapped))
     attribute = _item_attribute(shape)
     if attribute is None:
         return shape
@@ -46,6 +49,11 @@ def inherit_tags(shape: Shape, *sources: Type) -> Shape:
     return tagged
 
 
+def _inherit_item_tags(shape: Type, sources: list[Type]) -> Type:
+    matching = [source.parts for source in sources if are_tuples_of_one_length(shape, source)]
+    return tuple_type(inherit_tags(*kinds) for kinds in zip(shape.parts, *matching, strict=True))
+
+
 def tag_result(result: Shape, left: Type, right: Type) -> Shape:
     """Mark the result type of a binary collection operator as a Python container only if both operands are one."""
     tagged = copy.copy(result)
@@ -55,6 +63,8 @@ def tag_result(result: Shape, left: Type, right: Type) -> Shape:
 
 def container_tags(kind: Type) -> tuple[Any, ...]:
     """Return the Python containers that a type's values may be, at each nesting level. Type equality ignores them."""
+    if is_mixed_tuple(kind):
+        return tuple(map(container_tags, kind.parts))
     attribute = _item_attribute(kind)
     return () if attribute is None else (kind.made_as, container_tags(getattr(kind, attribute)))
 
@@ -62,6 +72,8 @@ def container_tags(kind: Type) -> tuple[Any, ...]:
 def has_list_tuple_mismatch(left: Type, right: Type) -> bool:
     """Return True if, at any nesting level, one value may be a list and the other a tuple, which are never equal."""
     left, right = (kind.of if isinstance(kind, OptionType) else kind for kind in (left, right))
+    if are_tuples_of_one_length(left, right):
+        return any(map(has_list_tuple_mismatch, left.parts, right.parts))
     attr = _item_attribute(left)
     if attr is None or type(left) is not type(right):
         return False
@@ -75,6 +87,8 @@ def mixes_list_and_tuple(left: Type, right: Type) -> bool:
 
 def is_hashable(kind: Type) -> bool:
     """Return True if Python can hash every value of the type."""
+    if is_mixed_tuple(kind):
+        return all(map(is_hashable, kind.parts))
     attribute = _item_attribute(kind)
     return attribute is None or (kind.made_as.isdisjoint({list, set, dict}) and is_hashable(getattr(kind, attribute)))
 

@@ -83,6 +83,9 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
                 case _:
                     raise ctx.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
             return ir.Target(kind, parent.variable, (*parent.path, step))
+        case ast.Subscript(owner, ast.Slice() as bounds):
+            hint = slice_replacement_hint(owner, bounds, "...")
+            raise ctx.unsupported(node, "assigning to a slice", hint)
     root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
     if root in ctx.scope.poisoned:
         raise CascadingError("Q503", f"{root} has no value because of an earlier error", ctx.span(node))
@@ -90,6 +93,16 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
         raise ctx.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
     hint = "locals are copies: write to self.variable[...]"
     raise ctx.error("Q503", "only state variables can be modified in place", node, hint)
+
+
+def slice_replacement_hint(sequence: ast.expr, bounds: ast.Slice, inserted: str | None) -> str:
+    """Return the assignment that replaces a slice with `inserted`, or that deletes the slice."""
+    if bounds.step is not None:
+        return "assign a new sequence, built with a comprehension"
+    text = ast.unparse(sequence)
+    before = bounds.lower and f"{text}[:{ast.unparse(bounds.lower)}]"
+    after = bounds.upper and f"{text}[{ast.unparse(bounds.upper)}:]"
+    return f"write {text} = {' + '.join(part for part in (before, inserted, after) if part) or '()'}"
 
 
 def _not_a_variable_error(ctx: LoweringContext, name: str, node: ast.AST) -> CompileError:
@@ -154,6 +167,10 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
         stmts := desugar.expand_insert_or_remove(function.value, name, arguments, node)
     ):
         return list(ctx.lower_block(stmts))
+    if isinstance(non_optional(owner.type), SetType) and name in desugar.SET_UPDATES:
+        return _store_collection(
+            ctx, function.value, lower_value(ctx, desugar.set_update_as_value(node, function)), node
+        )
     in_variant = isinstance(function.value, ast.Attribute) and has_variant_on_path(ctx, function.value.value)
     kind: Any = owner.type if in_variant else lower_target(ctx, function.value).type
     if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
@@ -185,19 +202,34 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     return [ir.Update(lvalue, name, parts, ctx.new_site("capacity", node))]
 
 
+def _store_collection(ctx: LoweringContext, target: ast.expr, value: ir.Expr, node: ast.AST) -> list[ir.Statement]:
+    """Store the new value of a collection that a method updates."""
+    if isinstance(target, ast.Attribute) and has_variant_on_path(ctx, target.value):
+        return set_variant_field(ctx, target, convert(ctx, value, lower_value(ctx, target).type, node), [])
+    lvalue = lower_target(ctx, target)
+    return [ir.Store(lvalue, convert(ctx, value, lvalue.type, node))]
+
+
 def _local_mutation_error(
     ctx: LoweringContext, local: ast.Name, method: str, node: ast.Call, kind: Type
 ) -> CompileError:
     """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
     if local.id not in ctx.scope.names:
         return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
-    operands = {
-        "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
-        "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
-    }
-    operator = "|" if isinstance(kind, SetType) else "+"
-    hint = f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}, or modify the state through self"
+    hint = "modify the state through self, or assign a new value"
+    if (updated := _value_after_mutation(local, method, node, non_optional(kind))) is not None:
+        hint = f"write {local.id} = {updated}, or modify the state through self"
     return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
+
+
+def _value_after_mutation(local: ast.Name, method: str, node: ast.Call, kind: Type) -> str | None:
+    """Return the source of an expression for a local collection after a mutating method, or None if there is none."""
+    assert isinstance(node.func, ast.Attribute)
+    if isinstance(kind, SetType) and method in desugar.SET_UPDATES:
+        return ast.unparse(desugar.set_update_as_value(node, node.func))
+    template = builtin_hints.MUTATION_RESULTS.get(type(kind), {}).get(method)
+    arguments = ", ".join(map(ast.unparse, [*node.args, *node.keywords]))
+    return None if template is None else template.format(s=local.id, x=arguments).replace(", )", ")")
 
 
 def _lower_discard(
@@ -251,7 +283,7 @@ def _lower_fifo_send(
             enqueue = _enqueue(ctx, ir.Convert(option, message, ctx.new_site("range", node)), lvalue, kind, node)
             sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
         return [ir.Assign(slot, value), sent]
-    if not isinstance(value.type, RecordType):
+    if not isinstance(value.type, RecordType) or value.type.is_tuple:
         raise ctx.error("Q301", f"expected a message, got {describe_value(value)}", node.args[0])
     return [ir.Assign(slot, value), _enqueue(ctx, message, lvalue, kind, node)]
 

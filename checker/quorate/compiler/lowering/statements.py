@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from contextlib import suppress
 from types import FunctionType
 
 from quorate.compiler import builtin_hints, ir
@@ -16,9 +17,9 @@ from quorate.compiler.lowering.collections import check_iteration_order
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.functions import Body, assign_name, inline_call, lower_return
-from quorate.compiler.lowering.loops import bind_loop_target
+from quorate.compiler.lowering.loops import bind_loop_target, nested_scope
 from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticValue
-from quorate.compiler.lowering.state_writes import lower_mutating_call
+from quorate.compiler.lowering.state_writes import lower_mutating_call, slice_replacement_hint
 from quorate.compiler.lowering.unions import narrow_types
 from quorate.compiler.lowering.values import hoist, lower_value
 from quorate.compiler.lowering.versions import hoist_new_versions
@@ -62,7 +63,27 @@ def lower_block(ctx: LoweringContext, statements: list[ast.stmt]) -> Body:
             ctx.record_error(error)
             ctx.scope.poisoned |= set(_names_bound_by(statement))
             ctx.scope.is_result_poisoned |= any(isinstance(node, ast.Return) for node in ast.walk(statement))
+            if isinstance(statement, ast.If | ast.For | ast.While):
+                _report_nested_errors(ctx, statement)
     return tuple(lowered)
+
+
+def _report_nested_errors(ctx: LoweringContext, statement: ast.If | ast.For | ast.While) -> None:
+    """Lower the bodies of a statement whose header has an error, only to report their errors in the same run."""
+    if not ctx.reports_nested_errors:
+        ctx.has_skipped_bodies = True
+        return
+    # A `break` or `continue` needs a label, although the result is discarded.
+    ctx.scope.break_labels.append(0)
+    ctx.scope.continue_labels.append(0)
+    for body, outcome in ((statement.body, True), (statement.orelse, False)):
+        with nested_scope(ctx):
+            if not isinstance(statement, ast.For):
+                with suppress(CompileError):
+                    narrow_types(ctx, statement.test, outcome)
+            lower_block(ctx, body)
+    ctx.scope.break_labels.pop()
+    ctx.scope.continue_labels.pop()
 
 
 def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]:
@@ -124,13 +145,15 @@ def _hint_for_del(ctx: LoweringContext, target: ast.expr) -> str:
     text = ast.unparse(target)
     if isinstance(target, ast.Name):
         return "remove it: locals are discarded after each step"
+    if isinstance(target, ast.Subscript) and isinstance(target.slice, ast.Slice):
+        return slice_replacement_hint(target.value, target.slice, None)
     kind = lower_value(ctx, target).type
     owner = lower_value(ctx, target.value).type if isinstance(target, ast.Subscript) else None
-    if isinstance(target, ast.Subscript) and isinstance(owner, SeqType) and not isinstance(target.slice, ast.Slice):
+    if isinstance(target, ast.Subscript) and isinstance(owner, SeqType):
         return f"write {ast.unparse(target.value)}.pop({ast.unparse(target.slice)})"
     if isinstance(kind, SetType | SeqType | BagType) and owner is None:
         return f"write {text}.clear()"
-    return f"write {text} = None" + ("" if isinstance(kind, OptionType) else ", with a type T | None")
+    return f"write {text} = None" + ("" if isinstance(kind, OptionType) else ", and declare its type as T | None")
 
 
 def _lower_call_statement(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:

@@ -8,14 +8,16 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, NOTHING, int_bounds
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, NOTHING, int_bounds, non_optional
 from quorate.compiler.lowering.collections import length_limit
 from quorate.compiler.lowering.constant_lookups import lower_lookup
 from quorate.compiler.lowering.constant_tables import is_dict_table
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.conversion import is_none
+from quorate.compiler.lowering.conversion import is_none, with_prelude
+from quorate.compiler.lowering.iterators import index_sequence, position_loop, reverse
 from quorate.compiler.lowering.python_containers import inherit_tags
 from quorate.compiler.lowering.scope import StaticValue
+from quorate.compiler.lowering.tuples import is_mixed_tuple, tuple_items
 from quorate.compiler.lowering.values import (
     as_value,
     check_hashable,
@@ -25,7 +27,9 @@ from quorate.compiler.lowering.values import (
     lower_value,
     reject_network,
     unwrap,
+    unwrap_tuple,
 )
+from quorate.language.declarations import Declaration
 from quorate.language.types import WIDE_INT, IntType, MapType, OptionType, SeqType, Type
 
 
@@ -33,19 +37,44 @@ def lower_subscript(ctx: LoweringContext, node: ast.Subscript) -> ir.Expr:
     lowered = ctx.lower(node.value)
     if isinstance(lowered, StaticValue) and is_dict_table(lowered.value):
         return lower_lookup(ctx, lowered.value, node.slice, node)
-    if isinstance(lowered, StaticValue) and isinstance(lowered.value, Type | type):
+    if isinstance(lowered, StaticValue) and isinstance(lowered.value, Type | Declaration | type):
         raise _subscripted_type_error(ctx, lowered.value, node)
     owner = unwrap(ctx, reject_network(ctx, as_value(ctx, lowered, node.value), node.value), node.value, MapType)
+    if is_mixed_tuple(non_optional(owner.type)):
+        return _lower_tuple_item(ctx, unwrap_tuple(ctx, owner, node.value), node)
     if isinstance(node.slice, ast.Slice):
         return _lower_slice(ctx, owner, node.slice, node)
     return _lower_indexing(ctx, owner, node.slice, node)
 
 
-def _subscripted_type_error(ctx: LoweringContext, kind: Any, node: ast.AST) -> CompileError:
-    hint = "take one as an argument of the action"
+def _subscripted_type_error(ctx: LoweringContext, kind: Any, node: ast.Subscript) -> CompileError:
+    listed = f"list({ast.unparse(node.value)})[{ast.unparse(node.slice)}]"
+    hint = f"take one as an argument of the action, or write {listed}"
     if isinstance(kind, enum.EnumMeta):
         hint = f"write a member, such as {format_object(kind)}.{next(iter(kind.__members__))}"
     return ctx.error("Q308", f"{format_object(kind)} is a type and cannot be indexed", node, hint)
+
+
+def _lower_tuple_item(ctx: LoweringContext, owner: ir.Expr, node: ast.Subscript) -> ir.Expr:
+    """Lower an index into a mixed tuple. It must be a constant, because it determines the type of the result."""
+    items = tuple_items(owner)
+    index = None if isinstance(node.slice, ast.Slice) else lower_value(ctx, node.slice)
+    match index:
+        case ir.Const(IntType(), int(position), None) if -len(items) <= position < len(items):
+            return items[position]
+    message = f"{describe_value(owner)} can only be indexed with a constant from 0 to {len(items) - 1}"
+    raise ctx.error("Q308", message, node, "unpack the tuple: a, b = ...")
+
+
+def _lower_reversal(ctx: LoweringContext, sequence: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Lower `sequence[::-1]`."""
+    setup: list[ir.Assign] = []
+    items = reverse(ctx, index_sequence(ctx, sequence, node, setup), node)
+    position, domain = position_loop(ctx, items.length)
+    item = items.row_at(position)
+    assert not isinstance(item, tuple)
+    loop = ir.Loop(position.slot, domain, (), ())
+    return with_prelude(setup, ir.Fold(sequence.type, "seq", (loop,), item, None, ctx.new_site("capacity", node)))
 
 
 def _lower_indexing(ctx: LoweringContext, owner: ir.Expr, index: ast.expr, node: ast.AST) -> ir.Expr:
@@ -64,8 +93,11 @@ def _lower_indexing(ctx: LoweringContext, owner: ir.Expr, index: ast.expr, node:
 def _lower_slice(ctx: LoweringContext, sequence: ir.Expr, bounds: ast.Slice, node: ast.AST) -> ir.Expr:
     if not isinstance(sequence.type, SeqType):
         raise ctx.error("Q308", f"{describe_value(sequence)} cannot be sliced", node)
+    if ast.unparse(bounds) == "::-1":
+        return _lower_reversal(ctx, sequence, node)
     if bounds.step is not None:
-        raise ctx.unsupported(bounds.step, "a step in a slice", "build the sequence with a comprehension")
+        hint = "use a comprehension over a range with a step: [s[i] for i in range(0, len(s), 2)]"
+        raise ctx.unsupported(bounds.step, "a step in a slice other than [::-1]", hint)
     start = _slice_bound(ctx, bounds.lower, 0)
     stop = _slice_bound(ctx, bounds.upper, sequence.type.max_len)
     longest = max(MAX_SEQ_LENGTH, sequence.type.max_len)

@@ -45,7 +45,9 @@ def hint_for_condition(kind: Type) -> str | None:
     """Return a hint for a non-boolean value that is used as a condition, or None."""
     if isinstance(kind, VersionType):
         return f"compare it with another {kind.describe()}"
-    return "compare it, for example with `is not None`" if isinstance(kind, OptionType) else None
+    if isinstance(kind, OptionType):
+        return "write `is not None` to test for a version: Python's truth test is also false for version 0"
+    return "it is always true in Python: compare it with another value"
 
 
 def hint_for_comparison(left: Type, right: Type) -> str | None:

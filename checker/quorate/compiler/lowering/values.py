@@ -9,13 +9,23 @@ from typing import Any
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.lowering import type_error_hints
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, int_range, is_assignable, storage_join
+from quorate.compiler.lowering.coercion import (
+    BOOL,
+    NOTHING,
+    describe_type,
+    int_range,
+    is_assignable,
+    non_optional,
+    storage_join,
+)
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import build_conversion, with_prelude
 from quorate.compiler.lowering.python_containers import inherit_tags, is_hashable, tag_native
 from quorate.compiler.lowering.scope import Lowered, Method, ModelRef, StaticValue
+from quorate.compiler.lowering.tuples import is_mixed_tuple, literal_as_mixed_tuple
 from quorate.compiler.redeclared_types import find_type_clash
 from quorate.data.errors import ParameterError, did_you_mean, join_names
+from quorate.language.declarations import Declaration
 from quorate.language.params import Expression, evaluate_constant
 from quorate.language.types import (
     WIDE_INT,
@@ -36,7 +46,8 @@ from quorate.language.types import (
 
 def lower_value(ctx: LoweringContext, node: ast.expr, expected: Type | None = None) -> ir.Expr:
     """Lower an expression that must have a runtime value. Literals take the `expected` type if possible."""
-    return reject_network(ctx, as_value(ctx, ctx.lower(node, expected), node, expected), node)
+    value = as_value(ctx, ctx.lower(node, expected), node, expected)
+    return reject_network(ctx, adapt_tuple_literal(value, expected), node)
 
 
 def reject_network(ctx: LoweringContext, value: ir.Expr, node: ast.expr) -> ir.Expr:
@@ -55,6 +66,8 @@ def as_value(ctx: LoweringContext, lowered: Lowered, node: ast.AST | None, expec
                 if isinstance(value, str):
                     message = f"{format_object(value)} cannot be part of the state"
                     raise ctx.error("Q106", message, node, builtin_hints.hint_for_string(value, expected))
+                if isinstance(value, Declaration):
+                    raise ctx.error("Q310", f"{format_object(value)} is a declaration", node, alias_hint(ctx, value))
                 hint = "use an integer, a boolean, an Enum member, or a constant collection of these"
                 raise ctx.error("Q310", f"{format_object(value)} cannot be used as a value", node, hint)
             return constant
@@ -64,6 +77,13 @@ def as_value(ctx: LoweringContext, lowered: Lowered, node: ast.AST | None, expec
             name = getattr(function, "__name__", "this")
             raise ctx.error("Q310", f"{name} is a function: it must be called", node, f"write {name}(...)")
     return lowered
+
+
+def alias_hint(ctx: LoweringContext, declared: Declaration) -> str:
+    """Return the hint for a declaration that a method cannot use through a module-level name."""
+    if declared.name is not None and type(ctx.model).lookup(declared.name) is not None:
+        return f"write self.{declared.name}"
+    return "declare it in the class body, and read it through self"
 
 
 def _str_enum_member(ctx: LoweringContext, text: str, node: ast.AST | None, expected: Type | None) -> ir.Expr | None:
@@ -136,7 +156,7 @@ def convert(ctx: LoweringContext, value: ir.Expr, target: Type, node: ast.AST, k
         if kind == "key":
             int_as_node = isinstance(target, NodeType) and isinstance(value.type, IntType)
             fix = "nodes are not integers: take one as an argument, or iterate over all" if int_as_node else None
-            if isinstance(value.type, SeqType):
+            if isinstance(value.type, SeqType) or is_mixed_tuple(value.type):
                 fix = "declare a nested map, Map(K, Map(K, V)), and write m[p][q]"
             raise ctx.error("Q303", f"expected {wanted} as the map key, got {actual}", node, fix)
         is_element = isinstance(target, MapType) and is_assignable(value.type, target.value_type)
@@ -151,6 +171,28 @@ def common_type(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.A
     if common is None:
         raise ctx.error("Q309", f"{describe_value(left)} and {describe_value(right)} have no common type", node)
     return common
+
+
+def unify(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -> tuple[ir.Expr, ir.Expr, Type]:
+    """Return two alternative values and their common type. A tuple literal adapts to a mixed tuple."""
+    left = adapt_tuple_literal(left, right.type)
+    right = adapt_tuple_literal(right, left.type)
+    return left, right, common_type(ctx, left, right, node)
+
+
+def adapt_tuple_literal(value: ir.Expr, other: Type | None) -> ir.Expr:
+    """Rebuild a tuple literal as a mixed tuple if it must share a type with the mixed tuple `other`."""
+    return literal_as_mixed_tuple(value) if other is not None and is_mixed_tuple(non_optional(other)) else value
+
+
+def item_at(ctx: LoweringContext, sequence: ir.Expr, position: ir.Expr, node: ast.AST) -> ir.Expr:
+    assert isinstance(sequence.type, SeqType)
+    return ir.Index(sequence.type.element, sequence, position, ctx.new_site("index", node))
+
+
+def unwrap_tuple(ctx: LoweringContext, value: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Unwrap an optional mixed tuple. None is a runtime error."""
+    return unwrap_optional_of(ctx, value, Type, node) if is_mixed_tuple(non_optional(value.type)) else value
 
 
 def unwrap_optional_of(ctx: LoweringContext, value: ir.Expr, kinds: Any, node: ast.AST) -> ir.Expr:

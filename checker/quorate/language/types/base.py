@@ -153,6 +153,9 @@ class Type:
     def __iter__(self) -> Iterator[Any]:
         return self.values()
 
+    def __reversed__(self) -> Iterator[Any]:
+        return map(self.unrank, reversed(range(self.cardinality)))
+
     def __len__(self) -> int:
         return self.cardinality
 

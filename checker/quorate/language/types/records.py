@@ -33,6 +33,14 @@ class RecordType(Type):
         return tuple(self.fields.values())
 
     @property
+    def is_tuple(self) -> bool:
+        """True for the compiler's type of a tuple with mixed item types, whose fields are named by position."""
+        return "0" in self.fields
+
+    def describe(self) -> str:
+        return f"tuple[{', '.join(part.describe() for part in self.parts)}]" if self.is_tuple else super().describe()
+
+    @property
     def cardinality(self) -> int:
         return math.prod(field.cardinality for field in self.fields.values())
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+import operator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from quorate.language.types.base import MAX_COUNT, UNBOUNDED, Compound, ModelFault, Type
@@ -167,5 +168,20 @@ class SeqValue(Compound, Sequence[Any]):
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, list | tuple | SeqValue) and tuple(self) == tuple(other)
+
+    def _compare(self, other: object, compare: Callable[[Any, Any], bool]) -> Any:
+        return compare(tuple(self), tuple(other)) if isinstance(other, list | tuple | SeqValue) else NotImplemented
+
+    def __lt__(self, other: object) -> Any:
+        return self._compare(other, operator.lt)
+
+    def __le__(self, other: object) -> Any:
+        return self._compare(other, operator.le)
+
+    def __gt__(self, other: object) -> Any:
+        return self._compare(other, operator.gt)
+
+    def __ge__(self, other: object) -> Any:
+        return self._compare(other, operator.ge)
 
     __hash__ = Compound.__hash__

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import enum
+import functools
 import math
+import operator
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from typing import Any
 
@@ -117,18 +119,33 @@ class SetValue(Compound, Set[Any]):
     def _combine(self, other: Any, function: Callable[[frozenset[Any], frozenset[Any]], frozenset[Any]]) -> Any:
         if not isinstance(other, Set):
             return NotImplemented
-        items = function(self._items, frozenset(map(to_hashable, other)))
+        items = function(self._items, _as_set(other))
         try:
             return SetValue(self._type, self._type.elements(items))
         except ModelFault:
             # A set operation may produce elements outside this set's element type.
             return SetValue(UntypedSetType(), items)  # type: ignore[arg-type]
 
-    def issubset(self, other: Any) -> bool:
-        return bool(self <= other)
+    def issubset(self, other: Iterable[Any]) -> bool:
+        return self._items <= _as_set(other)
 
-    def issuperset(self, other: Any) -> bool:
-        return bool(self >= other)
+    def issuperset(self, other: Iterable[Any]) -> bool:
+        return self._items >= _as_set(other)
+
+    def isdisjoint(self, other: Iterable[Any]) -> bool:
+        return self._items.isdisjoint(_as_set(other))
+
+    def union(self, *others: Iterable[Any]) -> Any:
+        return functools.reduce(operator.or_, map(_as_set, others), self)
+
+    def intersection(self, *others: Iterable[Any]) -> Any:
+        return functools.reduce(operator.and_, map(_as_set, others), self)
+
+    def difference(self, *others: Iterable[Any]) -> Any:
+        return functools.reduce(operator.sub, map(_as_set, others), self)
+
+    def symmetric_difference(self, other: Iterable[Any]) -> Any:
+        return self ^ _as_set(other)
 
     def __or__(self, other: Any) -> Any:
         return self._combine(other, frozenset.__or__)
@@ -158,6 +175,18 @@ class SetValue(Compound, Set[Any]):
             element = self._type.element.check(item)
             self._update(lambda current: SetValue(self._type, current._items - {element}))
 
+    def update(self, *others: Iterable[Any]) -> None:
+        self._update(lambda current: current.union(*others))
+
+    def intersection_update(self, *others: Iterable[Any]) -> None:
+        self._update(lambda current: current.intersection(*others))
+
+    def difference_update(self, *others: Iterable[Any]) -> None:
+        self._update(lambda current: current.difference(*others))
+
+    def symmetric_difference_update(self, other: Iterable[Any]) -> None:
+        self._update(lambda current: current.symmetric_difference(other))
+
     def clear(self) -> None:
         self._update(lambda current: SetValue(self._type, frozenset()))
 
@@ -185,6 +214,10 @@ class UntypedSetType:
 
     def show(self, value: Any) -> str:
         return "{" + ", ".join(map(repr, value)) + "}"
+
+
+def _as_set(items: Iterable[Any]) -> frozenset[Any]:
+    return frozenset(map(to_hashable, items))
 
 
 def to_hashable(value: Any) -> Any:

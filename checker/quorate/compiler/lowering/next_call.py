@@ -1,0 +1,54 @@
+"""Lowering of `next`, as a loop that ends at its first element."""
+
+from __future__ import annotations
+
+import ast
+
+from quorate.compiler import ir
+from quorate.compiler.lowering.collections import check_iteration_order
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.functions import bind_builtin_arguments, called_builtin
+from quorate.compiler.lowering.iterators import ITERATORS
+from quorate.compiler.lowering.loops import lower_elements
+from quorate.compiler.lowering.values import convert, lower_value, unify
+from quorate.language.types import SeqType, Type
+
+
+def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> ir.Expr:
+    """Lower `next(iterator)` or `next(iterator, default)`. Elements after the first are not evaluated."""
+    arguments = bind_builtin_arguments(ctx, call, "next")
+    source = _iterable_of(ctx, arguments["iterator"])
+    loops, element = lower_elements(ctx, source)
+    for loop in loops:
+        check_iteration_order(ctx, loop.domain, source)
+    if "default" in arguments:
+        element, default, kind = unify(ctx, element, lower_value(ctx, arguments["default"], expected), call)
+        return _first_or(ctx, loops, convert(ctx, element, kind, call), convert(ctx, default, kind, call))
+    # The element may itself be None, so an empty sequence stands for an exhausted iterator.
+    box = SeqType(element.type, 1)
+    site = ctx.new_site("empty", call)
+    first = _first_or(ctx, loops, ir.Display(box, (element,), site), ir.Display(box, (), site))
+    return ir.Index(element.type, first, ZERO, site)
+
+
+def _iterable_of(ctx: LoweringContext, iterator: ast.expr) -> ast.expr:
+    """Return the iterable whose first element `next(iterator)` yields. Reject an argument that is no iterator."""
+    builtin = called_builtin(ctx, iterator)
+    if isinstance(iterator, ast.GeneratorExp) or builtin in ITERATORS:
+        return iterator
+    if isinstance(iterator, ast.Call) and builtin is iter:
+        return bind_builtin_arguments(ctx, iterator, "iter")["iterable"]
+    text = ast.unparse(iterator)
+    raise ctx.error("Q401", f"{text} is not an iterator", iterator, f"write iter({text})")
+
+
+def _first_or(ctx: LoweringContext, loops: tuple[ir.Loop, ...], element: ir.Expr, default: ir.Expr) -> ir.Expr:
+    result = ir.Local(element.type, ctx.new_slot(element.type))
+    found = ctx.new_label()
+    body: tuple[ir.Statement, ...] = (ir.Assign(result.slot, element), ir.Leave(found))
+    for loop in reversed(loops):
+        for condition in reversed(loop.conditions):
+            body = (ir.Branch(condition, body, ()),)
+        body = (ir.For(loop.slot, loop.domain, (*loop.lets, *body), ctx.new_label()),)
+    return ir.Do(result.type, (ir.Assign(result.slot, default), ir.Block(found, body)), result)

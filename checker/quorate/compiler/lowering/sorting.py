@@ -1,0 +1,144 @@
+"""Lowering of `sorted`, and of `min` and `max` of tuples."""
+
+from __future__ import annotations
+
+import ast
+
+from quorate.compiler import ir
+from quorate.compiler.lowering.coercion import BOOL, int_bounds, int_range, non_optional
+from quorate.compiler.lowering.collections import check_iteration_order, length_limit, length_of
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import ONE, ZERO, with_prelude
+from quorate.compiler.lowering.functions import bind_builtin_arguments, split_key_function
+from quorate.compiler.lowering.iterators import position_loop, snapshot
+from quorate.compiler.lowering.loops import lower_elements, max_iterations, nested_scope
+from quorate.compiler.lowering.operators import apply_op
+from quorate.compiler.lowering.ordering import compare_items
+from quorate.compiler.lowering.python_containers import tag_native
+from quorate.compiler.lowering.values import describe_value, item_at, lower_value
+from quorate.language.types import IntType, NodeType, NothingType, RecordType, SeqType, Type, UnionType
+
+Loops = tuple[ir.Loop, ...]
+
+
+def lower_sorted(ctx: LoweringContext, call: ast.Call) -> ir.Expr:
+    arguments = bind_builtin_arguments(ctx, call, "sorted")
+    source = arguments["iterable"]
+    key = arguments.get("key")
+    if isinstance(key, ast.Constant) and key.value is None:
+        key = None
+    loops, element = lower_elements(ctx, source)
+    descending = _lower_reverse_flag(ctx, arguments.get("reverse"))
+    if key is not None:
+        # A stable sort exposes the order of the input.
+        for loop in loops:
+            check_iteration_order(ctx, loop.domain, source)
+    elif isinstance(element.type, IntType) and any(_is_symmetric(loop.domain.type) for loop in loops):
+        return _sort_by_counting(ctx, source, loops, element.type, descending)
+    setup: list[ir.Assign] = []
+    items = snapshot(ctx, collect(ctx, loops, element, source), setup)
+    if isinstance(element.type, NothingType):
+        return with_prelude(setup, items)
+    keys = items if key is None else snapshot(ctx, _map_key(ctx, items, key), setup)
+    ranks = snapshot(ctx, _stable_ranks(ctx, keys, descending, key or source), setup)
+    rank, rank_domain = position_loop(ctx, length_of(ctx, items))
+    position, position_domain = position_loop(ctx, length_of(ctx, items))
+    has_rank = ir.Operate(BOOL, "eq", (item_at(ctx, ranks, position, call), rank))
+    in_order = (ir.Loop(rank.slot, rank_domain, (), ()), ir.Loop(position.slot, position_domain, (), (has_rank,)))
+    item = item_at(ctx, items, position, call)
+    return with_prelude(setup, ir.Fold(items.type, "seq", in_order, item, None, ctx.new_site("capacity", call)))
+
+
+def collect(ctx: LoweringContext, loops: Loops, element: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Build the list of the values that `element` takes in `loops`."""
+    kind = SeqType(element.type, length_limit(ctx, max_iterations(ctx, loops)))
+    return ir.Fold(tag_native(list, kind, element.type), "seq", loops, element, None, ctx.new_site("capacity", node))
+
+
+def scan_for_extremum(ctx: LoweringContext, kind: str, items: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Select the `min` or `max` of a list with the comparisons that Python makes. `items` is read repeatedly."""
+    assert isinstance(items.type, SeqType)
+    best = ir.Local(items.type.element, ctx.new_slot(items.type.element))
+    first = ir.Assign(best.slot, ir.Index(best.type, items, ZERO, ctx.new_site("empty", node)))
+    position, domain = position_loop(ctx, length_of(ctx, items))
+    item = item_at(ctx, items, position, node)
+    is_better = compare_items(ctx, item, ast.Lt() if kind == "min" else ast.Gt(), best, node)
+    update = ir.Branch(is_better, (ir.Assign(best.slot, item),), ())
+    scan = ir.For(position.slot, ir.Range(domain.type, ONE, domain.stop), (update,), ctx.new_label())
+    return ir.Do(best.type, (first, scan), best)
+
+
+def _lower_reverse_flag(ctx: LoweringContext, node: ast.expr | None) -> bool:
+    if node is None:
+        return False
+    flag = lower_value(ctx, node)
+    if not isinstance(flag, ir.Const) or flag.type != BOOL:
+        hint = "choose between two calls: sorted(..., reverse=True) if ... else sorted(...)"
+        raise ctx.error("Q210", "reverse must be True or False", node, hint)
+    return bool(flag.value)
+
+
+def _map_key(ctx: LoweringContext, items: ir.Expr, key: ast.expr) -> ir.Expr:
+    """Build the list of the sort keys of `items`."""
+    assert isinstance(items.type, SeqType)
+    item = ir.Local(items.type.element, ctx.new_slot(items.type.element))
+    parameter, body = split_key_function(key)
+    with nested_scope(ctx):
+        ctx.scope.names[parameter] = item
+        value = lower_value(ctx, body)
+    return collect(ctx, (ir.Loop(item.slot, ir.Elements(item.type, items), (), ()),), value, key)
+
+
+def _stable_ranks(ctx: LoweringContext, keys: ir.Expr, descending: bool, node: ast.AST) -> ir.Expr:
+    """Build the list of each key's position in sorted order, which is the number of keys that precede it.
+
+    Equal keys keep their order, also if `descending`. A key is not compared with itself, because Python can sort a
+    list that holds a single None.
+    """
+    own, own_domain = position_loop(ctx, length_of(ctx, keys))
+    other, other_domain = position_loop(ctx, length_of(ctx, keys))
+    own_key = item_at(ctx, keys, own, node)
+    other_key = item_at(ctx, keys, other, node)
+    kind = non_optional(own_key.type)
+    if isinstance(kind, UnionType) or (isinstance(kind, RecordType) and not kind.is_tuple):
+        hint = f"sort by a field: key=lambda x: x.{next(iter(kind.fields), 'field')}"
+        raise ctx.error("Q305", f"{describe_value(own_key)} has no order", node, hint)
+    if_earlier = compare_items(ctx, other_key, ast.GtE() if descending else ast.LtE(), own_key, node)
+    if_later = compare_items(ctx, other_key, ast.Gt() if descending else ast.Lt(), own_key, node)
+    precedes = ir.Choose(BOOL, ir.Operate(BOOL, "lt", (other, own)), if_earlier, if_later)
+    differs = ir.Operate(BOOL, "not", (ir.Operate(BOOL, "eq", (other, own)),))
+    rank = _count(ctx, (ir.Loop(other.slot, other_domain, (), (differs,)),), precedes, node)
+    rank = ir.Convert(own.type, rank, ctx.new_site("range", node))
+    return collect(ctx, (ir.Loop(own.slot, own_domain, (), ()),), rank, node)
+
+
+def _sort_by_counting(ctx: LoweringContext, source: ast.expr, loops: Loops, kind: IntType, descending: bool) -> ir.Expr:
+    """Sort integers without listing them first, which would depend on the order of symmetric nodes.
+
+    The result at position k is the least value that more than k values do not exceed. `source` is lowered again for
+    each nested loop, so that the loops have separate variables.
+    """
+    length = _count(ctx, loops, ir.Const(BOOL, True), source)
+    position, domain = position_loop(ctx, length)
+    candidates, candidate = lower_elements(ctx, source)
+    others, other = lower_elements(ctx, source)
+    reached = _count(ctx, others, apply_op(ctx, "ge" if descending else "le", (other, candidate), source), source)
+    *outer, last = candidates
+    conditions = (*last.conditions, ir.Operate(BOOL, "gt", (reached, position)))
+    candidates = (*outer, ir.Loop(last.slot, last.domain, last.lets, conditions))
+    value = ir.Fold(kind, "max" if descending else "min", candidates, candidate, None, ctx.new_site("empty", source))
+    result = tag_native(list, SeqType(kind, length_limit(ctx, int_bounds(length.type)[1])), kind)
+    return ir.Fold(
+        result, "seq", (ir.Loop(position.slot, domain, (), ()),), value, None, ctx.new_site("capacity", source)
+    )
+
+
+def _count(ctx: LoweringContext, loops: Loops, condition: ir.Expr, node: ast.AST) -> ir.Expr:
+    """Count the iterations in which `condition` holds."""
+    hit = ir.Operate(IntType(0, 1), "int", (condition,))
+    return ir.Fold(int_range(0, max_iterations(ctx, loops)), "sum", loops, hit, None, ctx.new_site("overflow", node))
+
+
+def _is_symmetric(kind: Type) -> bool:
+    """Return True if a type contains symmetric nodes."""
+    return (isinstance(kind, NodeType) and kind.symmetric) or any(map(_is_symmetric, kind.parts))

@@ -1,0 +1,50 @@
+"""Resolution of a type that a method reaches through a module-level alias, as in `Server = Raft.Server`.
+
+The alias is a declaration, whose size may depend on parameters. Only a model instance can resolve it, and `for i in
+Server` passes none, so the instance is taken from the call stack.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterator
+from typing import Any
+
+from quorate.language.types import NodeType, Type, VersionType
+
+EXPRESSION_FILENAME = "<property>"
+"""The file name of a subexpression that is evaluated on its own to explain a counterexample."""
+
+
+def aliased_type(model: Any, declared: Any) -> Type | None:
+    """Return the type that `declared` denotes in `model`, or None unless the model names that same declaration.
+
+    Parties and versions have no alias, because `self.name` means more than their type.
+    """
+    if declared.is_variable or declared.name is None or getattr(type(model), declared.name, None) is not declared:
+        return None
+    kind: Type | None = model.types.get(declared.name)
+    return None if isinstance(kind, VersionType) or (isinstance(kind, NodeType) and kind.is_party) else kind
+
+
+def type_in_running_model(declared: Any) -> Type | None:
+    """Return the type that `declared` denotes in the innermost running model method, or None if there is none."""
+    for candidate in _receivers_on_stack():
+        # `_read` is the method through which a declaration reads a model instance.
+        if hasattr(type(candidate), "_read") and (kind := aliased_type(candidate, declared)) is not None:
+            return kind
+    return None
+
+
+def _receivers_on_stack() -> Iterator[Any]:
+    """Yield the first argument of each running function, innermost first, up to the nearest module or class body."""
+    frame = inspect.currentframe()
+    while frame is not None:
+        code = frame.f_code
+        if code.co_filename == EXPRESSION_FILENAME:
+            yield from list(frame.f_globals.values())
+        elif not code.co_flags & inspect.CO_OPTIMIZED:
+            return
+        elif code.co_argcount:
+            yield frame.f_locals.get(code.co_varnames[0])
+        frame = frame.f_back
