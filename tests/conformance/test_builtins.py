@@ -131,6 +131,12 @@ SNIPPETS = {
         "[int(self.s.isdisjoint(2 // x for x in self.a))]",
         "self.term = dict.fromkeys(self.N, self.n)",
         "self.asked = dict.fromkeys(self.asked)",
+        "self.term.update({self.owner: 7, max(self.N, key=self.term.get): self.n})",
+    ],
+    "empty": [
+        "[i for i, _ in enumerate([])] + sorted([]) + [][::-1] + [x for x, _ in zip(self.a, [])] + [1]",
+        "[next(iter([]), 1), int([] < self.a), len(list(reversed([])))]",
+        "[i for i in range(0, 0, -1)] + [len(self.s.union())]",
     ],
     "aliases": [
         "[len(N), sum(self.term[i] for i in N), int(self.owner in N)]",
@@ -175,13 +181,8 @@ def test_kernel_matches_python(group, probe, folder):
     assert len(succeeded) == len(SNIPPETS[group])
 
 
-@pytest.mark.parametrize(
-    ("group", "count"),
-    [
-        pytest.param("next", 2, marks=pytest.mark.slow),
-        *(pytest.param(group, 12, marks=pytest.mark.full) for group in SNIPPETS),
-    ],
-)
+@pytest.mark.parametrize("count", [pytest.param(3, marks=pytest.mark.slow), pytest.param(40, marks=pytest.mark.full)])
+@pytest.mark.parametrize("group", SNIPPETS)
 def test_z3_matches_python(group, count, probe, solved, folder):
     model = model_of(SNIPPETS[group], probe, folder)
     encoded = solved.Solved(model)
@@ -233,11 +234,11 @@ class M(Base):
 def test_alias_follows_the_parameters_of_each_instance(probe, folder):
     model = probe.load(ALIASED, folder)
     for nodes in (2, 3):
-        assert len(quorate.check(model(nodes=nodes))["unfinished"].trace.steps) == nodes
+        assert len(quorate.check(model(nodes=nodes)).properties["unfinished"].verdict.trace.steps) == nodes
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 2 else pytest.mark.full) for seed in range(100)]
+    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 4 else pytest.mark.full) for seed in range(100)]
 )
 def test_kernel_matches_python_on_random_models(seed, programs, module, probe, folder):
     text = module("builtin_programs").BuiltinWriter(random.Random(seed)).model()
@@ -245,7 +246,7 @@ def test_kernel_matches_python_on_random_models(seed, programs, module, probe, f
         kernel = probe.Probe(probe.load(text, folder)())
     except LoadError as refused:
         # As in `test_programs`, a few random models are not well typed. The models that CI runs must compile.
-        if seed < 2:
+        if seed < 4:
             raise
         pytest.skip(refused.diagnostics[0].message)
     probe.agree(kernel, most=15)

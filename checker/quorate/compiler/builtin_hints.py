@@ -85,7 +85,7 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
         "copy": "use an assignment, which copies the value",
     },
     MapType: {
-        "get": "a Map contains every key: write {s}[{x}]",
+        "get": "a Map contains every key, so a default never applies: write {s}[{x}]",
         "setdefault": "a Map contains every key: write {s}[{x}]",
         "pop": "a Map contains every key: write {s}[{x}] = None, with the value type T | None",
         "clear": "write {s} = dict.fromkeys({s}, ...)",

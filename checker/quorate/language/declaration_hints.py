@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 import enum
+import linecache
 import re
-import traceback
 import types
 import typing
 from typing import Any, TypeVar
 
 from quorate.data.errors import DeclarationError, did_you_mean
+from quorate.language.runtime_errors import exception_span
 
 USAGE = {
     "Bool": "Bool(init=...)",
@@ -106,9 +107,9 @@ def to_declaration_error(error: BaseException) -> DeclarationError | None:
 
 
 def _failing_line(error: BaseException) -> str:
-    """Return the source line that raised an exception, or an empty string if it is unknown."""
-    frames = traceback.extract_tb(error.__traceback__)
-    return (frames[-1].line or "") if frames else ""
+    """Return the line of the user's code that raised an exception, or an empty string if it is unknown."""
+    span = exception_span(error)
+    return "" if span is None else linecache.getline(span.path, span.line)
 
 
 class UsageHintMeta(type):

@@ -149,7 +149,10 @@ class Declaration(metaclass=UsageHintMeta):
         return reversed(self._aliased_type())
 
     def __len__(self) -> int:
-        return len(self._aliased_type())
+        kind = type_in_running_model(self)
+        if kind is None:
+            raise TypeError(f"object of type '{type(self).__name__}' has no len()")
+        return len(kind)
 
     def __contains__(self, value: object) -> bool:
         return value in self._aliased_type()

@@ -34,7 +34,10 @@ from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 from quorate.language.source.locations import find_declaration
 from quorate.language.source.parse_cache import referenced_names
 
-MUTATING_METHODS = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
+MUTATING_METHODS = (
+    *("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete"),
+    *("intersection_update", "difference_update", "symmetric_difference_update"),
+)
 """The methods that modify a collection, a network or a database row."""
 OPPOSITE_ENDPOINT = {"src": "dst", "dst": "src"}
 UNIQUE_DROPPED = "unique constraint dropped"

@@ -79,12 +79,12 @@ def lead(self, i):
     Entry(
         "Q107",
         "unsupported unpacking",
-        "Write `a, b = pair` without `*`, or use separate assignments.",
+        "Only a sequence or a tuple can be unpacked, and a loop target takes no `*`.",
         """\
 @action(i=Server)
 def note(self, i):
-    first, *others = self.log
-#   ^^^^^^^^^^^^^^
+    first, second = self.votes[i]
+#   ^^^^^^^^^^^^^
     self.term[i] = first
 """,
     ),

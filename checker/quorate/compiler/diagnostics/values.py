@@ -66,12 +66,12 @@ def advance(self, i):
     Entry(
         "Q306",
         "non-boolean condition",
-        "Write an explicit comparison, such as `is not None`.",
+        "A node, record or plain enum member is always true in Python. Write an explicit comparison.",
         """\
 @action(i=Server)
 def advance(self, i):
-    require(self.leader)
-#           ^^^^^^^^^^^
+    require(self.role[i])
+#           ^^^^^^^^^^^^
     self.term[i] += 1
 """,
     ),
@@ -102,7 +102,7 @@ def advance(self, i):
     Entry(
         "Q309",
         "mixed types",
-        "Each local variable, collection literal and conditional expression must have a single type.",
+        "A local variable, list, set or conditional expression has a single type. Only a tuple may mix types.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -218,7 +218,7 @@ def guess(self):
     Entry(
         "Q403",
         "bare generator",
-        "Pass the generator to `any`, `all`, `sum`, `min`, `max`, `set` or `list`.",
+        "Pass the generator to `any`, `all`, `sum`, `min`, `max`, `next`, `sorted`, `set` or `list`.",
         """\
 @action(i=Server)
 def elect(self, i):
@@ -241,7 +241,8 @@ def reset(self, i):
     Entry(
         "Q405",
         "view outside a loop",
-        "`.of()`, `.keys()`, `.values()` and `.items()` can only be iterated over; `.values()` also supports `in`.",
+        "`.of()`, `.keys()`, `.values()`, `.items()`, `enumerate`, `zip` and `reversed` can only be iterated over; "
+        "`.values()` also supports `in`. Wrap the call in `list(...)` for a value.",
         """\
 @action()
 def elect(self):

@@ -8,7 +8,7 @@ from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import describe_type, int_bounds, non_optional
-from quorate.compiler.lowering.collections import element_type, length_of
+from quorate.compiler.lowering.collections import element_type, is_subtype, length_of
 from quorate.compiler.lowering.constant_lookups import lower_dict_method
 from quorate.compiler.lowering.constant_tables import is_dict_table
 from quorate.compiler.lowering.context import LoweringContext
@@ -16,11 +16,12 @@ from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.equality import equals
 from quorate.compiler.lowering.functions import positional_args
 from quorate.compiler.lowering.membership import lower_count
+from quorate.compiler.lowering.python_containers import is_hashable
 from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.lowering.set_methods import COMBINING_METHODS, TESTING_METHODS, lower_set_method
-from quorate.compiler.lowering.values import hoist, lower_value, network_type, unwrap
+from quorate.compiler.lowering.values import convert, hoist, lower_value, network_type, unwrap
 from quorate.data.errors import did_you_mean
-from quorate.language.types import BagType, IntType, RecordType, SeqType, SetType, Type
+from quorate.language.types import BagType, IntType, MapType, RecordType, SeqType, SetType, Type
 
 MUTATING_METHODS = {
     "add": SetType | BagType,
@@ -52,7 +53,13 @@ def lower_collection_method(ctx: LoweringContext, node: ast.Call, function: ast.
         return lower_count(ctx, owner, lower_value(ctx, arguments[0], element_type(ctx, kind, node)), node)
     if function.attr == "index" and len(arguments) == 1 and isinstance(kind, SeqType):
         return _lower_index_of(ctx, owner, lower_value(ctx, arguments[0], kind.element), node)
-    if function.attr in (*COMBINING_METHODS, *TESTING_METHODS) and isinstance(kind, SetType):
+    if function.attr == "get" and len(arguments) == 1 and isinstance(kind, MapType) and not is_network:
+        key = lower_value(ctx, arguments[0], kind.key_type)
+        # A map has every key of its key type, so `get` never returns its default for one.
+        if is_subtype(key.type, kind.key_type) and is_hashable(key.type):
+            key = convert(ctx, key, kind.key_type, node, "key")
+            return ir.Index(kind.value_type, owner, key, ctx.new_site("key", node))
+    if function.attr in (*COMBINING_METHODS, *TESTING_METHODS) and isinstance(kind, SetType) and not is_network:
         return lower_set_method(ctx, owner, function.attr, node)
     if function.attr in desugar.VIEW_METHODS:
         raise ctx.error(

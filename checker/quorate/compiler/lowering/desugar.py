@@ -250,6 +250,18 @@ def set_update_as_value(call: ast.Call, function: ast.Attribute) -> ast.expr:
     return ast.copy_location(ast.Call(method, call.args, call.keywords), call)
 
 
+def expand_map_update(mapping: ast.expr, entries: ast.Dict) -> list[ast.stmt]:
+    """Expand `m.update({k: v, ...})` into assignments. As in a dict, only the last value of a key is stored."""
+    pairs = zip(entries.keys, entries.values, strict=True)
+    statements, temps = bind_temps([part for pair in pairs for part in pair if part is not None])
+    keys = temps[::2]
+    for position, (key, value) in enumerate(zip(keys, temps[1::2], strict=True)):
+        parts = {"M": mapping, "K": key, "V": value, "LATER": ast.Tuple(keys[position + 1 :], ast.Load())}
+        source = "M[K] = V" if key is keys[-1] else "if K not in LATER: M[K] = V"
+        statements += parse_statements(source, key, parts)
+    return statements
+
+
 def fromkeys_as_comprehension(call: ast.Call, keys: ast.expr, value: ast.expr | None) -> ast.expr:
     """Rewrite `dict.fromkeys(keys, value)` as `{k: value for k in keys}`."""
     name = "the key"  # Not an identifier, so it cannot capture a name in `value`.

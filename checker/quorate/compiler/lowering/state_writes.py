@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CascadingError, CompileError
+from quorate.compiler.ir_walk import read_set
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
 from quorate.compiler.lowering.collection_methods import MUTATING_METHODS, unknown_method_error
@@ -171,6 +172,9 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
         return _store_collection(
             ctx, function.value, lower_value(ctx, desugar.set_update_as_value(node, function)), node
         )
+    match owner.type, name, arguments:
+        case MapType(), "update", [ast.Dict(keys) as entries] if None not in keys:
+            return _lower_map_update(ctx, function.value, entries)
     in_variant = isinstance(function.value, ast.Attribute) and has_variant_on_path(ctx, function.value.value)
     kind: Any = owner.type if in_variant else lower_target(ctx, function.value).type
     if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
@@ -202,6 +206,18 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     return [ir.Update(lvalue, name, parts, ctx.new_site("capacity", node))]
 
 
+def _lower_map_update(ctx: LoweringContext, mapping: ast.expr, entries: ast.Dict) -> list[ir.Statement]:
+    if len(entries.keys) > 1 and not _is_fixed_location(ctx, mapping):
+        hint = "write one assignment for each key"
+        raise ctx.unsupported(mapping, "updating several keys of a map that the state selects", hint)
+    return list(ctx.lower_block(desugar.expand_map_update(mapping, entries)))
+
+
+def _is_fixed_location(ctx: LoweringContext, node: ast.expr) -> bool:
+    """Return True if no write to the state can change which location `node` denotes."""
+    return not any(read_set(step[0]) for step in lower_target(ctx, node).path if not isinstance(step, str))
+
+
 def _store_collection(ctx: LoweringContext, target: ast.expr, value: ir.Expr, node: ast.AST) -> list[ir.Statement]:
     """Store the new value of a collection that a method updates."""
     if isinstance(target, ast.Attribute) and has_variant_on_path(ctx, target.value):
@@ -219,6 +235,9 @@ def _local_mutation_error(
     hint = "modify the state through self, or assign a new value"
     if (updated := _value_after_mutation(local, method, node, non_optional(kind))) is not None:
         hint = f"write {local.id} = {updated}, or modify the state through self"
+        if method in ("append", "extend"):
+            # A local has one maximum length, so it cannot be assigned a longer version of itself.
+            hint = f"build it with a comprehension, or use a new name: write longer_{local.id} = {updated}"
     return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
 
 
