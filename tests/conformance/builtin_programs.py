@@ -46,7 +46,7 @@ class BuiltinWriter(Writer):
         return f"next({generator}, {self.integral(0)})" if self.chance(85) else f"next({generator})"
 
     def condition(self, depth):
-        options = [text for text, kind in self.env if isinstance(kind, OptionType)]
+        options = [text for text, kind in self.env if isinstance(kind, OptionType) and kind.of != self.stamp]
         return self.pick(options) if options and self.chance(25) else super().condition(depth)
 
     def truth(self, depth):

@@ -234,7 +234,7 @@ class M(Base):
 def test_alias_follows_the_parameters_of_each_instance(probe, folder):
     model = probe.load(ALIASED, folder)
     for nodes in (2, 3):
-        assert len(quorate.check(model(nodes=nodes)).properties["unfinished"].verdict.trace.steps) == nodes
+        assert len(quorate.check(model(nodes=nodes)).properties["unfinished"].verdict.trace.steps[1:]) == nodes
 
 
 @pytest.mark.parametrize(

@@ -21,9 +21,10 @@ def aliased_type(model: Any, declared: Any) -> Type | None:
 
     Parties and versions have no alias, because `self.name` means more than their type.
     """
-    if declared.is_variable or declared.name is None or getattr(type(model), declared.name, None) is not declared:
+    name: str = declared.name or ""
+    if declared.is_variable or getattr(type(model), name, None) is not declared:
         return None
-    kind: Type | None = model.types.get(declared.name)
+    kind: Type | None = model.types.get(name)
     return None if isinstance(kind, VersionType) or (isinstance(kind, NodeType) and kind.is_party) else kind
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import enum
 from collections.abc import Callable, Sequence
 from functools import partial
 
@@ -77,8 +76,8 @@ def truth_value(ctx: LoweringContext, value: ir.Expr, node: ast.expr) -> ir.Expr
     )
 
 
-def _is_true_member(value: ir.Expr, members: Sequence[enum.Enum]) -> ir.Expr:
-    tests = [not_equals(value, ir.Const(value.type, rank)) for rank, member in enumerate(members) if not member]
+def _is_true_member(value: ir.Expr, members: Sequence[object]) -> ir.Expr:
+    tests = [not_equals(value, ir.Const(value.type, rank)) for rank, member in enumerate(members) if not bool(member)]
     return tests[0] if len(tests) == 1 else ir.Lazy(BOOL, "and", tuple(tests))
 
 

@@ -56,6 +56,7 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
         loop = ir.Loop(key.slot, ir.AllOf(key.type), (), ())
         rebuilt = ir.Fold(target, "map", (loop,), build_conversion(cell, target.value_type, site, new_slot), None, site)
         return ir.Do(target, (ir.Assign(temp.slot, value),), rebuilt)
+    assert isinstance(inner, SetType | SeqType | BagType)
     assert isinstance(target, SetType | SeqType | BagType)
     if not inner.element.cardinality:
         return ir.Do(target, (ir.Assign(new_slot(source), value),), ir.Display(target, (), site))

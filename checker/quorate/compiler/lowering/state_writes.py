@@ -17,6 +17,7 @@ from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import positional_args
 from quorate.compiler.lowering.membership import contains
+from quorate.compiler.lowering.mutation_hints import DECLARE_VARIABLE_HINT, local_mutation_error, slice_replacement_hint
 from quorate.compiler.lowering.operators import concatenate
 from quorate.compiler.lowering.scope import ModelRef
 from quorate.compiler.lowering.unions import replace_field
@@ -41,11 +42,8 @@ from quorate.language.types import (
     RecordType,
     SeqType,
     SetType,
-    Type,
     UnionType,
 )
-
-DECLARE_VARIABLE_HINT = "declare a state variable in the class body instead"
 
 
 def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
@@ -94,16 +92,6 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
         raise ctx.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
     hint = "locals are copies: write to self.variable[...]"
     raise ctx.error("Q503", "only state variables can be modified in place", node, hint)
-
-
-def slice_replacement_hint(sequence: ast.expr, bounds: ast.Slice, inserted: str | None) -> str:
-    """Return the assignment that replaces a slice with `inserted`, or that deletes the slice."""
-    if bounds.step is not None:
-        return "assign a new sequence, built with a comprehension"
-    text = ast.unparse(sequence)
-    before = bounds.lower and f"{text}[:{ast.unparse(bounds.lower)}]"
-    after = bounds.upper and f"{text}[{ast.unparse(bounds.upper)}:]"
-    return f"write {text} = {' + '.join(part for part in (before, inserted, after) if part) or '()'}"
 
 
 def _not_a_variable_error(ctx: LoweringContext, name: str, node: ast.AST) -> CompileError:
@@ -157,7 +145,7 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     name = function.attr
     owner = as_value(ctx, ctx.lower(function.value), function.value)
     if isinstance(function.value, ast.Name):
-        raise _local_mutation_error(ctx, function.value, name, node, owner.type)
+        raise local_mutation_error(ctx, function.value, name, node, owner.type)
     if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
         raise unknown_method_error(ctx, function, owner.type, node)
     arguments = positional_args(ctx, node)
@@ -224,31 +212,6 @@ def _store_collection(ctx: LoweringContext, target: ast.expr, value: ir.Expr, no
         return set_variant_field(ctx, target, convert(ctx, value, lower_value(ctx, target).type, node), [])
     lvalue = lower_target(ctx, target)
     return [ir.Store(lvalue, convert(ctx, value, lvalue.type, node))]
-
-
-def _local_mutation_error(
-    ctx: LoweringContext, local: ast.Name, method: str, node: ast.Call, kind: Type
-) -> CompileError:
-    """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
-    if local.id not in ctx.scope.names:
-        return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
-    hint = "modify the state through self, or assign a new value"
-    if (updated := _value_after_mutation(local, method, node, non_optional(kind))) is not None:
-        hint = f"write {local.id} = {updated}, or modify the state through self"
-        if method in ("append", "extend"):
-            # A local has one maximum length, so it cannot be assigned a longer version of itself.
-            hint = f"build it with a comprehension, or use a new name: write longer_{local.id} = {updated}"
-    return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
-
-
-def _value_after_mutation(local: ast.Name, method: str, node: ast.Call, kind: Type) -> str | None:
-    """Return the source of an expression for a local collection after a mutating method, or None if there is none."""
-    assert isinstance(node.func, ast.Attribute)
-    if isinstance(kind, SetType) and method in desugar.SET_UPDATES:
-        return ast.unparse(desugar.set_update_as_value(node, node.func))
-    template = builtin_hints.MUTATION_RESULTS.get(type(kind), {}).get(method)
-    arguments = ", ".join(map(ast.unparse, [*node.args, *node.keywords]))
-    return None if template is None else template.format(s=local.id, x=arguments).replace(", )", ")")
 
 
 def _lower_discard(

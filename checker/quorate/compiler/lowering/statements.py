@@ -18,10 +18,11 @@ from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.functions import Body, assign_name, inline_call, lower_return
 from quorate.compiler.lowering.loops import bind_loop_target, nested_scope
+from quorate.compiler.lowering.mutation_hints import hint_for_del
 from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticValue
-from quorate.compiler.lowering.state_writes import lower_mutating_call, slice_replacement_hint
+from quorate.compiler.lowering.state_writes import lower_mutating_call
 from quorate.compiler.lowering.unions import narrow_types
-from quorate.compiler.lowering.values import hoist, lower_value
+from quorate.compiler.lowering.values import hoist
 from quorate.compiler.lowering.versions import hoist_new_versions
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
@@ -30,7 +31,7 @@ from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.history.erasure import is_history_block
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import is_generated
-from quorate.language.types import BagType, BoolType, OptionType, SeqType, SetType
+from quorate.language.types import BoolType
 
 UNSUPPORTED_STATEMENTS = {
     ast.While: ("while", "use a `for` loop, or `require` to wait for a condition", "Q102"),
@@ -123,7 +124,7 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
             narrow_types(ctx, node.test, True)
             return [guard]
         case ast.Delete(targets=[target, *_]):
-            raise ctx.unsupported(node, "del", _hint_for_del(ctx, target))
+            raise ctx.unsupported(node, "del", hint_for_del(ctx, target))
         case ast.Expr(ast.Yield() | ast.YieldFrom() | ast.Await() as value):
             ctx.lower(value)  # Raises the error for this expression.
         case ast.Expr():
@@ -139,21 +140,6 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
         construct = "a positional field in a pattern"
         hint = "write case self.Ask(key=k)"
     raise ctx.unsupported(node, construct, hint, code)
-
-
-def _hint_for_del(ctx: LoweringContext, target: ast.expr) -> str:
-    text = ast.unparse(target)
-    if isinstance(target, ast.Name):
-        return "remove it: locals are discarded after each step"
-    if isinstance(target, ast.Subscript) and isinstance(target.slice, ast.Slice):
-        return slice_replacement_hint(target.value, target.slice, None)
-    kind = lower_value(ctx, target).type
-    owner = lower_value(ctx, target.value).type if isinstance(target, ast.Subscript) else None
-    if isinstance(target, ast.Subscript) and isinstance(owner, SeqType):
-        return f"write {ast.unparse(target.value)}.pop({ast.unparse(target.slice)})"
-    if isinstance(kind, SetType | SeqType | BagType) and owner is None:
-        return f"write {text}.clear()"
-    return f"write {text} = None" + ("" if isinstance(kind, OptionType) else ", and declare its type as T | None")
 
 
 def _lower_call_statement(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:

@@ -102,7 +102,7 @@ class MapValue(Compound, Mapping[Any, Any]):
         self._key_rank(key)
         self._update(lambda current: current.with_component(key, value))
 
-    def update(self, entries: Mapping[Any, Any]) -> None:
+    def update(self, entries: Mapping[Any, Any], /) -> None:
         for key, value in entries.items():
             self[key] = value
 
