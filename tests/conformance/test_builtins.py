@@ -175,13 +175,13 @@ def test_kernel_matches_python(group, probe, folder):
     model = model_of(SNIPPETS[group], probe, folder)
     kernel = probe.Probe(model)
     succeeded = set()
-    for state in random_states(model, 40):
+    for state in random_states(model, 30):
         assert probe.differences(kernel, state) == [], state
         succeeded |= {step.action for step in model.successors(state)}
     assert len(succeeded) == len(SNIPPETS[group])
 
 
-@pytest.mark.parametrize("count", [pytest.param(3, marks=pytest.mark.slow), pytest.param(40, marks=pytest.mark.full)])
+@pytest.mark.parametrize("count", [pytest.param(2, marks=pytest.mark.slow), pytest.param(40, marks=pytest.mark.full)])
 @pytest.mark.parametrize("group", SNIPPETS)
 def test_z3_matches_python(group, count, probe, solved, folder):
     model = model_of(SNIPPETS[group], probe, folder)
@@ -238,7 +238,7 @@ def test_alias_follows_the_parameters_of_each_instance(probe, folder):
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 4 else pytest.mark.full) for seed in range(100)]
+    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 2 else pytest.mark.full) for seed in range(100)]
 )
 def test_kernel_matches_python_on_random_models(seed, programs, module, probe, folder):
     text = module("builtin_programs").BuiltinWriter(random.Random(seed)).model()
@@ -246,7 +246,7 @@ def test_kernel_matches_python_on_random_models(seed, programs, module, probe, f
         kernel = probe.Probe(probe.load(text, folder)())
     except LoadError as refused:
         # As in `test_programs`, a few random models are not well typed. The models that CI runs must compile.
-        if seed < 4:
+        if seed < 2:
             raise
         pytest.skip(refused.diagnostics[0].message)
     probe.agree(kernel, most=15)

@@ -98,7 +98,8 @@ def test_value_has_the_runtime_methods_and_parameters(runtime):
 
 @pytest.mark.parametrize("name", ["TableValue", "QuerySet"])
 def test_queries_have_the_methods_and_options_that_the_parser_accepts(name):
-    declared = {method.name: method for method in methods(name)}
+    # An override precedes the inherited method in the list, and must win.
+    declared = {method.name: method for method in reversed(methods(name))}
     accepted = {*queries.QUERYSET_METHODS, *queries.READ_METHODS, *queries.WRITE_METHODS, *queries.COLUMN_METHODS}
     assert public(declared) == accepted
     for method in accepted:
