@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CascadingError, CompileError
+from quorate.compiler.ir_walk import read_set
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
 from quorate.compiler.lowering.collection_methods import MUTATING_METHODS, unknown_method_error
@@ -16,6 +17,7 @@ from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import positional_args
 from quorate.compiler.lowering.membership import contains
+from quorate.compiler.lowering.mutation_hints import DECLARE_VARIABLE_HINT, local_mutation_error, slice_replacement_hint
 from quorate.compiler.lowering.operators import concatenate
 from quorate.compiler.lowering.scope import ModelRef
 from quorate.compiler.lowering.unions import replace_field
@@ -40,11 +42,8 @@ from quorate.language.types import (
     RecordType,
     SeqType,
     SetType,
-    Type,
     UnionType,
 )
-
-DECLARE_VARIABLE_HINT = "declare a state variable in the class body instead"
 
 
 def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
@@ -83,6 +82,9 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
                 case _:
                     raise ctx.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
             return ir.Target(kind, parent.variable, (*parent.path, step))
+        case ast.Subscript(owner, ast.Slice() as bounds):
+            hint = slice_replacement_hint(owner, bounds, "...")
+            raise ctx.unsupported(node, "assigning to a slice", hint)
     root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
     if root in ctx.scope.poisoned:
         raise CascadingError("Q503", f"{root} has no value because of an earlier error", ctx.span(node))
@@ -143,7 +145,7 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     name = function.attr
     owner = as_value(ctx, ctx.lower(function.value), function.value)
     if isinstance(function.value, ast.Name):
-        raise _local_mutation_error(ctx, function.value, name, node, owner.type)
+        raise local_mutation_error(ctx, function.value, name, node, owner.type)
     if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
         raise unknown_method_error(ctx, function, owner.type, node)
     arguments = positional_args(ctx, node)
@@ -154,6 +156,13 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
         stmts := desugar.expand_insert_or_remove(function.value, name, arguments, node)
     ):
         return list(ctx.lower_block(stmts))
+    if isinstance(non_optional(owner.type), SetType) and name in desugar.SET_UPDATES:
+        return _store_collection(
+            ctx, function.value, lower_value(ctx, desugar.set_update_as_value(node, function)), node
+        )
+    match owner.type, name, arguments:
+        case MapType(), "update", [ast.Dict(keys) as entries] if None not in keys:
+            return _lower_map_update(ctx, function.value, entries)
     in_variant = isinstance(function.value, ast.Attribute) and has_variant_on_path(ctx, function.value.value)
     kind: Any = owner.type if in_variant else lower_target(ctx, function.value).type
     if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
@@ -185,19 +194,24 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     return [ir.Update(lvalue, name, parts, ctx.new_site("capacity", node))]
 
 
-def _local_mutation_error(
-    ctx: LoweringContext, local: ast.Name, method: str, node: ast.Call, kind: Type
-) -> CompileError:
-    """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
-    if local.id not in ctx.scope.names:
-        return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
-    operands = {
-        "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
-        "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
-    }
-    operator = "|" if isinstance(kind, SetType) else "+"
-    hint = f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}, or modify the state through self"
-    return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
+def _lower_map_update(ctx: LoweringContext, mapping: ast.expr, entries: ast.Dict) -> list[ir.Statement]:
+    if len(entries.keys) > 1 and not _is_fixed_location(ctx, mapping):
+        hint = "write one assignment for each key"
+        raise ctx.unsupported(mapping, "updating several keys of a map that the state selects", hint)
+    return list(ctx.lower_block(desugar.expand_map_update(mapping, entries)))
+
+
+def _is_fixed_location(ctx: LoweringContext, node: ast.expr) -> bool:
+    """Return True if no write to the state can change which location `node` denotes."""
+    return not any(read_set(step[0]) for step in lower_target(ctx, node).path if not isinstance(step, str))
+
+
+def _store_collection(ctx: LoweringContext, target: ast.expr, value: ir.Expr, node: ast.AST) -> list[ir.Statement]:
+    """Store the new value of a collection that a method updates."""
+    if isinstance(target, ast.Attribute) and has_variant_on_path(ctx, target.value):
+        return set_variant_field(ctx, target, convert(ctx, value, lower_value(ctx, target).type, node), [])
+    lvalue = lower_target(ctx, target)
+    return [ir.Store(lvalue, convert(ctx, value, lvalue.type, node))]
 
 
 def _lower_discard(
@@ -251,7 +265,7 @@ def _lower_fifo_send(
             enqueue = _enqueue(ctx, ir.Convert(option, message, ctx.new_site("range", node)), lvalue, kind, node)
             sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
         return [ir.Assign(slot, value), sent]
-    if not isinstance(value.type, RecordType):
+    if not isinstance(value.type, RecordType) or value.type.is_tuple:
         raise ctx.error("Q301", f"expected a message, got {describe_value(value)}", node.args[0])
     return [ir.Assign(slot, value), _enqueue(ctx, message, lvalue, kind, node)]
 

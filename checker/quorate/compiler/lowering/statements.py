@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from contextlib import suppress
 from types import FunctionType
 
 from quorate.compiler import builtin_hints, ir
@@ -16,11 +17,12 @@ from quorate.compiler.lowering.collections import check_iteration_order
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.functions import Body, assign_name, inline_call, lower_return
-from quorate.compiler.lowering.loops import bind_loop_target
+from quorate.compiler.lowering.loops import bind_loop_target, nested_scope
+from quorate.compiler.lowering.mutation_hints import hint_for_del
 from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticValue
 from quorate.compiler.lowering.state_writes import lower_mutating_call
 from quorate.compiler.lowering.unions import narrow_types
-from quorate.compiler.lowering.values import hoist, lower_value
+from quorate.compiler.lowering.values import hoist
 from quorate.compiler.lowering.versions import hoist_new_versions
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import require, within
@@ -29,7 +31,7 @@ from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.history.erasure import is_history_block
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import is_generated
-from quorate.language.types import BagType, BoolType, OptionType, SeqType, SetType
+from quorate.language.types import BoolType
 
 UNSUPPORTED_STATEMENTS = {
     ast.While: ("while", "use a `for` loop, or `require` to wait for a condition", "Q102"),
@@ -62,7 +64,27 @@ def lower_block(ctx: LoweringContext, statements: list[ast.stmt]) -> Body:
             ctx.record_error(error)
             ctx.scope.poisoned |= set(_names_bound_by(statement))
             ctx.scope.is_result_poisoned |= any(isinstance(node, ast.Return) for node in ast.walk(statement))
+            if isinstance(statement, ast.If | ast.For | ast.While):
+                _report_nested_errors(ctx, statement)
     return tuple(lowered)
+
+
+def _report_nested_errors(ctx: LoweringContext, statement: ast.If | ast.For | ast.While) -> None:
+    """Lower the bodies of a statement whose header has an error, only to report their errors in the same run."""
+    if not ctx.reports_nested_errors:
+        ctx.has_skipped_bodies = True
+        return
+    # A `break` or `continue` needs a label, although the result is discarded.
+    ctx.scope.break_labels.append(0)
+    ctx.scope.continue_labels.append(0)
+    for body, outcome in ((statement.body, True), (statement.orelse, False)):
+        with nested_scope(ctx):
+            if not isinstance(statement, ast.For):
+                with suppress(CompileError):
+                    narrow_types(ctx, statement.test, outcome)
+            lower_block(ctx, body)
+    ctx.scope.break_labels.pop()
+    ctx.scope.continue_labels.pop()
 
 
 def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]:
@@ -102,7 +124,7 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
             narrow_types(ctx, node.test, True)
             return [guard]
         case ast.Delete(targets=[target, *_]):
-            raise ctx.unsupported(node, "del", _hint_for_del(ctx, target))
+            raise ctx.unsupported(node, "del", hint_for_del(ctx, target))
         case ast.Expr(ast.Yield() | ast.YieldFrom() | ast.Await() as value):
             ctx.lower(value)  # Raises the error for this expression.
         case ast.Expr():
@@ -118,19 +140,6 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
         construct = "a positional field in a pattern"
         hint = "write case self.Ask(key=k)"
     raise ctx.unsupported(node, construct, hint, code)
-
-
-def _hint_for_del(ctx: LoweringContext, target: ast.expr) -> str:
-    text = ast.unparse(target)
-    if isinstance(target, ast.Name):
-        return "remove it: locals are discarded after each step"
-    kind = lower_value(ctx, target).type
-    owner = lower_value(ctx, target.value).type if isinstance(target, ast.Subscript) else None
-    if isinstance(target, ast.Subscript) and isinstance(owner, SeqType) and not isinstance(target.slice, ast.Slice):
-        return f"write {ast.unparse(target.value)}.pop({ast.unparse(target.slice)})"
-    if isinstance(kind, SetType | SeqType | BagType) and owner is None:
-        return f"write {text}.clear()"
-    return f"write {text} = None" + ("" if isinstance(kind, OptionType) else ", with a type T | None")
 
 
 def _lower_call_statement(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:
