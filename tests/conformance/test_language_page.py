@@ -133,6 +133,7 @@ def test_short_guide_is_short_and_covers_the_basic_constructs(repository, quorat
     assert SHORT_EXAMPLES[0] == (repository / "reports/quorate_reports/cli/starters/queue.py").read_text()
     # Constructs that a first model does not need.
     advanced = {
+        "Assume",
         "History",
         "chance",
         "constraint",

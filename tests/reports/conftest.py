@@ -467,9 +467,9 @@ def violated(holding, trace):
 CHROMIUM = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def chromium():
-    """The system's Chromium in headless mode."""
+    """The system's Chromium in headless mode. While it is open, Playwright's event loop blocks `asyncio.run`."""
     program = next(filter(None, map(shutil.which, CHROMIUM)), None)
     if program is None:
         pytest.skip("there is no Chromium: apt-get install chromium-headless-shell")

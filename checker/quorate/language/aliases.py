@@ -24,15 +24,15 @@ def aliased_type(model: Any, declared: Any) -> Type | None:
     name: str = declared.name or ""
     if declared.is_variable or getattr(type(model), name, None) is not declared:
         return None
-    kind: Type | None = model.types.get(name)
+    kind: Type | None = model._meta.types.get(name)
     return None if isinstance(kind, VersionType) or (isinstance(kind, NodeType) and kind.is_party) else kind
 
 
 def type_in_running_model(declared: Any) -> Type | None:
     """Return the type that `declared` denotes in the innermost running model method, or None if there is none."""
     for candidate in _receivers_on_stack():
-        # `_read` is the method through which a declaration reads a model instance.
-        if hasattr(type(candidate), "_read") and (kind := aliased_type(candidate, declared)) is not None:
+        # Importing `Model` here would be a cycle, so a model is recognized by a method.
+        if hasattr(type(candidate), "_declaring_classes") and (kind := aliased_type(candidate, declared)) is not None:
             return kind
     return None
 

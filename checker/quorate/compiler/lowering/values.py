@@ -81,7 +81,7 @@ def as_value(ctx: LoweringContext, lowered: Lowered, node: ast.AST | None, expec
 
 def alias_hint(ctx: LoweringContext, declared: Declaration) -> str:
     """Return the hint for a declaration that a method cannot use through a module-level name."""
-    if declared.name is not None and type(ctx.model).lookup(declared.name) is not None:
+    if declared.name is not None and type(ctx.model)._meta.lookup(declared.name) is not None:
         return f"write self.{declared.name}"
     return "declare it in the class body, and read it through self"
 

@@ -242,6 +242,8 @@ def _write_proof_table(page: TextPage, result: ProofResult) -> None:
     numbers = {item.name: number for number, item in enumerate((*result.properties, *result.lemmas), start=1)}
     rows: list[list[Segment]] = []
     not_general = {gap.property for gap in result.gaps}
+    if result.scope.free:
+        not_general.update(outcome.name for outcome in result.liveness if not outcome.proof.scope.free)
     for item in (*result.properties, *result.lemmas):
         proof = item.proof or SKIPPED
         if result.lemmas and item is result.lemmas[0]:

@@ -31,6 +31,7 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError
 from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.data.verdict import Violated
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
 
@@ -466,3 +467,31 @@ def test_validation_alone_catches_a_planted_size_fault(model, plant, message, mo
         attempt(model)
     monkeypatch.setattr(prover, "validate_encoding", lambda *_, **__: None)
     assert is_proved_outright(model)
+
+
+class PairOfMarks(Model):
+    N = Node(2)
+    marked = Map(N, Bool(), init=False)
+
+    @action(i=N)
+    def mark(self, i):
+        self.marked[i] = True
+
+
+class HidesNodeType(PairOfMarks):
+    """False for one node and a threshold of 50. Regression: both types named N shared a sort, which has two nodes."""
+
+    nodes = Param(2)
+    threshold = Param(0)
+    N = Node(nodes)
+
+    @invariant
+    def has_two_nodes(self):
+        return self.threshold < 50 or any(i != j for i in self.N for j in self.N)
+
+
+def test_two_node_types_of_one_name_have_no_parameterized_proof():
+    assert isinstance(quorate.check(HidesNodeType(nodes=1, threshold=50)).verdict, Violated)
+    result = quorate.prove(HidesNodeType, unbounded=["nodes", "threshold"], workers=1)
+    assert not result
+    assert "two node types" in result.refused[0].message

@@ -55,7 +55,8 @@ def search_instances(
         if isinstance(result.verdict, Violated) and (instance is build or not is_network_full(result.verdict.trace)):
             return SearchFindings(result.verdict.trace)
         witnesses = [item.verdict for item in result.properties if item.kind == "reachable"]
-        reaches_premise |= bool(witnesses) and all(isinstance(v, Holds | HoldsWithinBounds) for v in witnesses)
+        # A quantified property says something if the premise of any of its instances can hold.
+        reaches_premise |= any(isinstance(v, Holds | HoldsWithinBounds) for v in witnesses)
         if instance is build and isinstance(result.verdict, Vacuous) and result.verdict.is_nothing:
             vacuous = result.verdict
     if claim.premise is not None and not reaches_premise:

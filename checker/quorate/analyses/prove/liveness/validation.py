@@ -76,7 +76,7 @@ class _EnablednessValidator(EncodingValidator):
                     self._raise_mismatch(f"`within` prunes {name} in Python, but not in the encoding", state)
         elif is_fair and step is None:
             with self._count_comparison(f"disabled {name}"):
-                if self._is_true(encoded.enabled):
+                if all(self._is_true(encoded.enabled) for _ in self.structure.each_truth_assignment()):
                     self._raise_mismatch(f"{name} is disabled in Python, but not in the encoding", state)
         elif is_fair and step is not None and step.state is not None:
             with self._count_comparison(f"enabled {name}"):
@@ -98,7 +98,12 @@ class _EnablednessValidator(EncodingValidator):
         is_whole = len(parts) == sum(other.name == name for other in self.solver.system.actions)
         self._load_state(state)
         with self._count_comparison(f"{'idle' if is_idle else 'moving'} {name}"):
-            if all(self._is_true(part.only_stutters) for part in parts) != is_idle and (is_idle or is_whole):
+            # The encoding may leave open which element wins a tie, and Python's choice need only be among them.
+            agrees = any(
+                all(self._is_true(part.only_stutters) for part in parts) == is_idle
+                for _ in self.structure.each_truth_assignment()
+            )
+            if not agrees and (is_idle or is_whole):
                 outcome = "cannot" if is_idle else "can"
                 self._raise_mismatch(f"{name} {outcome} change the state in Python, unlike in the encoding", state)
 

@@ -30,6 +30,7 @@ from quorate.analyses.prove.parameterized.values import (
 )
 from quorate.language.types import UNBOUNDED, BagType, BoolType, IntType, MapType, SeqType, SetType, Type
 from quorate.smt.terms import BoolTerm, and_, implies, or_
+from quorate.smt.values import CannotEncode
 
 UNBOUNDED_COUNT = IntType(0, UNBOUNDED)
 """The type of message multiplicities in a bag."""
@@ -60,7 +61,9 @@ class FirstOrderCollection(FirstOrderEncoding):
         yield [variable], True, self.contents(variable)
 
     def _sort(self) -> Any:
-        self.theory.opaque_types[repr(self.kind)] = self.kind
+        # A subclass can give another type the name of an inherited one.
+        if self.theory.opaque_types.setdefault(repr(self.kind), self.kind) != self.kind:
+            raise CannotEncode(f"two different types are both written {self.kind.describe()}")
         return z3.DeclareSort(repr(self.kind))
 
     def contents(self, handle: Any) -> Value:

@@ -209,8 +209,16 @@ class ParametricResolver(Resolver):
         entry = self._cache.get(id(declaration))
         if entry is None:
             kind = self._build_type(declaration)
-            entry = self._cache[id(declaration)] = declaration, kind.with_name(kind.name or declaration.name)
+            kind = kind.with_name(kind.name or declaration.name)
+            self._check_name_is_unique(kind)
+            entry = self._cache[id(declaration)] = declaration, kind
         return entry[1]
+
+    def _check_name_is_unique(self, kind: Type) -> None:
+        """Refuse a node type that hides an inherited one which is still in use. The solver would see one sort."""
+        for other in self.resolved_types() if isinstance(kind, NodeType) else ():
+            if isinstance(other, NodeType) and other.describe() == kind.describe() and other != kind:
+                raise ParameterError(f"two node types of different sizes are named {kind.describe()}")
 
     def declarations_of(self, kind: Type) -> list[Declaration]:
         """Return the declarations that were resolved to `kind`."""
