@@ -25,7 +25,8 @@ from quorate.language.generated_steps import client_positions, step_label, step_
 from quorate.language.model import Model, as_model_instance, iter_initial_states
 from quorate.language.parsing.steps import ParsedCall
 from quorate.language.processes.declarations import Process
-from quorate.language.runtime_errors import exception_span, fault_from_exception
+from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.source.locations import exception_span
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.state import State, value_to_data
 

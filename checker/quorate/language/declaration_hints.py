@@ -11,7 +11,7 @@ import typing
 from typing import Any, TypeVar
 
 from quorate.data.errors import DeclarationError, did_you_mean
-from quorate.language.runtime_errors import exception_span
+from quorate.language.source.locations import exception_span
 
 USAGE = {
     "Bool": "Bool(init=...)",

@@ -15,7 +15,8 @@ from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declarations import Declaration, resolve_constant
 from quorate.language.display_hints import recorded_step_title, recorded_title_parts
 from quorate.language.reserved_names import error_at
-from quorate.language.runtime_errors import exception_span, fault_from_exception
+from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.source.locations import exception_span
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import (
     UNSET,

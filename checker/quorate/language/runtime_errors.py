@@ -2,35 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping
-from itertools import islice
-from pathlib import Path
 from typing import Any
 
-from quorate.data.errors import Span
 from quorate.data.trace import Fault
+from quorate.language.source.locations import exception_span
 from quorate.language.types import ModelFault
-
-_PACKAGE_DIR = str(Path(__file__).parents[1]) + os.sep
-
-
-def exception_span(error: BaseException) -> Span | None:
-    """Return the source span of the innermost traceback frame outside the Quorate package."""
-    # This is a hot path, and the `traceback` module would load the source of every frame.
-    if isinstance(error.__cause__, StopIteration):
-        error = error.__cause__
-    innermost, trace = None, error.__traceback__
-    while trace is not None:
-        if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE_DIR):
-            innermost = trace
-        trace = trace.tb_next
-    if innermost is None:
-        return None
-    code = innermost.tb_frame.f_code
-    line, end_line, start, end = next(islice(code.co_positions(), innermost.tb_lasti // 2, None))
-    line = line or innermost.tb_lineno
-    return Span(code.co_filename, line, start or 0, end_line or line, end or (start or 0) + 1)
 
 
 def classify_exception(error: BaseException) -> str | None:

@@ -455,7 +455,7 @@ def test_options_are_forwarded_to_check(quorate, models, monkeypatch, holding):
 
 def test_version_is_the_newest_release_in_the_changelog(quorate, repository):
     lines = (repository / "CHANGELOG.md").read_text(encoding="utf-8").splitlines()
-    newest = next(line.split()[1] for line in lines if line.startswith("## "))
+    newest = next(line.split()[1] for line in lines if line.startswith("## ") and line != "## Unreleased")
     assert quorate("--version").out.split() == ["quorate", newest]
 
 

@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import ast
 import linecache
+import os
 import sys
 import types
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from itertools import islice
+from pathlib import Path
 
 from quorate.data.errors import Span
 from quorate.language.source.parse_cache import parse_file
+
+_PACKAGE_DIR = f"{Path(__file__).parents[2]}{os.sep}"
 
 
 @dataclass(frozen=True)
@@ -153,3 +158,21 @@ def _class_source_path(model: type) -> str | None:
     codes = (member.__code__ for member in methods if isinstance(member, types.FunctionType))
     paths = (code.co_filename for code in codes if code.co_qualname.startswith(f"{model.__qualname__}."))
     return next(paths, None) or getattr(sys.modules.get(model.__module__), "__file__", None)
+
+
+def exception_span(error: BaseException) -> Span | None:
+    """Return the source span of the innermost traceback frame outside the Quorate package."""
+    # This is a hot path, and the `traceback` module would load the source of every frame.
+    if isinstance(error.__cause__, StopIteration):
+        error = error.__cause__
+    innermost, trace = None, error.__traceback__
+    while trace is not None:
+        if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE_DIR):
+            innermost = trace
+        trace = trace.tb_next
+    if innermost is None:
+        return None
+    code = innermost.tb_frame.f_code
+    line, end_line, start, end = next(islice(code.co_positions(), innermost.tb_lasti // 2, None))
+    line = line or innermost.tb_lineno
+    return Span(code.co_filename, line, start or 0, end_line or line, end or (start or 0) + 1)
