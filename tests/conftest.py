@@ -138,3 +138,15 @@ def pytest_collection_modifyitems(items):
                 item.add_marker("slow")
             seen.add(function)
     items.sort(key=lambda item: "checker/extensions/conformance" not in item.path.as_posix())
+
+
+@pytest.fixture
+def sweep_eagerly(monkeypatch):
+    """A function that makes reduced searches finish the dead-cell analysis at once, whatever their size and speed."""
+
+    def enable():
+        monkeypatch.setattr("quorate.analyses.reduce.group_search.MIN_STATES_TO_SWEEP", 2)
+        monkeypatch.setattr("quorate.analyses.reduce.schedule.FREE_SECONDS", float("inf"))
+        monkeypatch.setattr("quorate.analyses.reduce.schedule.RESTART_SECONDS", float("-inf"))
+
+    return enable

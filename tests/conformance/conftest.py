@@ -76,13 +76,13 @@ def folder(tmp_path_factory):
 
 
 @pytest.fixture
-def every_optimization(monkeypatch):
+def every_optimization(monkeypatch, sweep_eagerly):
     """Lower the size thresholds, so that a small search uses the optimizations of a large one."""
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 1)
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_FOR_SMT", 1)
     monkeypatch.setattr("quorate.search.symmetry.reduction.SMT_TIME_FRACTION", float("inf"))
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_PERMUTATIONS", 2)
     monkeypatch.setattr("quorate.search.initial_states.MIN_CHOICES_TO_COMPILE", 1)
-    monkeypatch.setattr("quorate.analyses.reduce.group_search.MIN_STATES_TO_SWEEP", 1)
+    sweep_eagerly()
     monkeypatch.setattr("quorate.analyses.disk_search.results.MIN_TASK_BLOCKS", 1)
     monkeypatch.setattr("quorate.analyses.disk_search.results.TASKS_PER_LEVEL", 3)

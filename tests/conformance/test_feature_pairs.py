@@ -21,7 +21,6 @@ from typing import NamedTuple
 import pytest
 
 from quorate import check, with_faults
-from quorate.analyses.reduce import group_search
 from quorate.search.symmetry import reduction
 
 FEATURES = ("faults", "timers", "processes", "history", "inheritance", "version", "symmetry", "reduce")
@@ -248,9 +247,9 @@ def compare(model, features, names):
 
 
 @pytest.fixture(autouse=True)
-def reduce_from_the_first_state_on(monkeypatch):
+def reduce_from_the_first_state_on(monkeypatch, sweep_eagerly):
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
-    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+    sweep_eagerly()
 
 
 def compare_with_oracle(folder, features):

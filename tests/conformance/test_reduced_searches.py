@@ -7,7 +7,6 @@ from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 
 from quorate import check
-from quorate.analyses.reduce import group_search
 from quorate.analyses.reduce.groups import group_by_cone
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, LoadError
@@ -106,8 +105,8 @@ def test_many_random_protocols(probe, folder):
 
 
 @pytest.mark.full
-def test_random_protocols_with_dead_cells_swept(probe, folder, monkeypatch):
-    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+def test_random_protocols_with_dead_cells_swept(probe, folder, sweep_eagerly):
+    sweep_eagerly()
     assert sum(compare_random_model(seed, probe, folder, limit=0) for seed in range(100, 115)) >= 10
 
 
@@ -148,14 +147,14 @@ def shipped_variants():
 
 
 @pytest.mark.parametrize(("variant", "is_quick"), list(shipped_variants()))
-def test_a_shipped_variant_fails_after_as_many_steps(variant, is_quick, monkeypatch):
+def test_a_shipped_variant_fails_after_as_many_steps(variant, is_quick, sweep_eagerly):
     build = ModelBuild(variant(**variant.expected.found_at))
     declared = build.model.model_properties()
     names = [prop.name for prop in declared if variant.expected.matches(prop.name) and not prop.is_temporal]
     if not names:
         pytest.skip("the variant violates no invariant")
     if not is_quick:
-        monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+        sweep_eagerly()
     full, reduced = check(build, properties=names), check(build, properties=names, reduce=True)
     assert (reduced.exit_code, len(reduced.trace or ())) == (full.exit_code, len(full.trace or ()))
     assert reduced.is_reduced or not is_quick

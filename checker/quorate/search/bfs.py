@@ -113,6 +113,8 @@ class BreadthFirstSearch:
         self.on_progress: Callable[[Progress], None] | None = None
         self.interrupted: Callable[[], bool] = lambda: False
         self.on_long_search: Callable[[], None] | None = None
+        self.on_level: Callable[[], None] | None = None
+        """A callback before the expansion of each level. An exception that it raises ends the search."""
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job_address = ctypes.addressof(self.job)
         self.start_time = time.perf_counter()
@@ -277,6 +279,8 @@ class BreadthFirstSearch:
                 self.expander.pause()
                 callback, self.on_long_search = self.on_long_search, None
                 callback()
+            if self.on_level is not None:
+                self.on_level()
             self._check_limits()
             if self._process_level(self.expander.expand_level(stats.expanded, level_end), level, level_end):
                 return

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from quorate.analyses.reduce.groups import ConeGroup
 from quorate.analyses.reduce.replay import FullModelReplayer, NotReproducedError
+from quorate.analyses.reduce.schedule import RestartWithRules, SweepSchedule
 from quorate.analyses.reduce.slicing import ModelSlice
 from quorate.codegen.kernel import build_kernel
 from quorate.codegen.packing.codec import StateCodec
@@ -30,24 +32,43 @@ from quorate.search.limits import run_until_stopped
 from quorate.search.symmetry.reduction import SymmetryFinder
 from quorate.search.verdicts import CheckResultBuilder
 
+if TYPE_CHECKING:
+    from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis, SweptSystem
+
 MIN_STATES_TO_SWEEP = 100_000
-"""The size from which a search restarts with dead cells swept. Proving the rules takes seconds."""
+"""The size from which a search is worth the dead-cell analysis, which takes seconds."""
 MIN_SECONDS = 1e-6
 """The time limit of a search that starts after the time is up. A limit must be positive."""
 
 
 class GroupSearch:
-    """The searches that decide one group. The time limit counts from `start_time`, a value of `perf_counter`."""
+    """The searches that decide one group. The time limit counts from `start_time`, a value of `perf_counter`.
 
-    def __init__(self, build: ModelBuild, group: ConeGroup, options: SearchOptions, start_time: float) -> None:
+    `shortest` is the length of a known counterexample, beyond which the group is not searched.
+    """
+
+    def __init__(
+        self,
+        build: ModelBuild,
+        group: ConeGroup,
+        options: SearchOptions,
+        start_time: float,
+        shortest: int | None = None,
+    ) -> None:
         self.build, self.group, self.options, self.start_time = build, group, options, start_time
         self.system = build.system(group.properties) if group.slice is None else group.slice.system()
+        self._given_limits = options.limits
+        if shortest is not None:
+            self.options = replace(options, limits=replace(options.limits, max_depth=shortest))
+        self._shortest = shortest
+        self._schedule: SweepSchedule | None = None
 
     def run(self) -> CheckResult:
         """Return the group's result, whose `reductions` has one entry."""
         try:
             result = self._search_reduced()
         except NotReproducedError:
+            self._schedule = None
             result = self._search_whole(self.options, is_fallback=True)
         max_time = self.options.limits.max_time
         if max_time is None:
@@ -60,24 +81,50 @@ class GroupSearch:
         return None if max_time is None else max(MIN_SECONDS, self.start_time + max_time - time.perf_counter())
 
     def _search_reduced(self) -> CheckResult:
-        limits = self.options.limits
-        trial_limits = replace(limits, max_states=min(MIN_STATES_TO_SWEEP, limits.max_states or MIN_STATES_TO_SWEEP))
-        trial = self._search(self.system, replace(self.options, limits=trial_limits))
-        if not any(verdict.cause in ("states", "memory") for verdict in _inconclusive_verdicts(trial)):
-            return trial
-        # Imported lazily because it loads z3.
-        from quorate.analyses.reduce.dead_cells.sweep import sweep_dead_cells
+        limits = self._given_limits
+        # Whether a search fits these limits depends on its rules, so timing must not select them.
+        if limits.max_states is None and limits.max_depth is None:
+            result = self._search_interleaved()
+        else:
+            result = self._search(self.system, self.options)
+        causes = {verdict.cause for verdict in _inconclusive_verdicts(result)}
+        is_too_deep = "depth" in causes and self._shortest is None and result.states.distinct >= MIN_STATES_TO_SWEEP
+        return self._retry_with_all_rules(result) if is_too_deep or causes & {"states", "memory"} else result
 
-        initial = next(
-            step.state for step in self.build.model._interpreter.initial_transitions() if step.state is not None
-        )
+    def _search_interleaved(self) -> CheckResult:
+        """Search in turns with the dead-cell analysis, and restart whenever new rules are worth it."""
+        self._schedule = schedule = SweepSchedule(self._new_analysis, MIN_STATES_TO_SWEEP)
+        while True:
+            with suppress(RestartWithRules):
+                if schedule.analysis is None:
+                    return self._search(self.system, self.options)
+                return self._search_swept(schedule.analysis.swept_system())
+
+    def _retry_with_all_rules(self, stopped: CheckResult) -> CheckResult:
+        """Give the analysis all the time that it needs, because the search has not decided the group without it."""
+        self._schedule = None
+        causes = ("states", "memory", "depth")
+        # A new analysis proves the same rules on every run, unlike one that was interrupted.
+        analysis = self._new_analysis()
         try:
-            swept = sweep_dead_cells(self.system, initial, Deadline(self._time_left, self.options.interrupted))
+            analysis.advance(Deadline(self._time_left, self.options.interrupted))
         except KeyboardInterrupt:
-            return with_stop_reason(trial, Inconclusive(Interrupted()), ("states", "memory"))
+            return with_stop_reason(stopped, Inconclusive(Interrupted()), causes)
         except DeadlineExceeded:
-            assert limits.max_time is not None
-            return with_stop_reason(trial, Inconclusive(LimitReached("time", limits.max_time)), ("states", "memory"))
+            max_time = self.options.limits.max_time
+            assert max_time is not None
+            return with_stop_reason(stopped, Inconclusive(LimitReached("time", max_time)), causes)
+        swept = analysis.swept_system()
+        return stopped if swept.descriptions == stopped.reductions[0].dead_cells else self._search_swept(swept)
+
+    def _new_analysis(self) -> DeadCellAnalysis:
+        # Imported lazily because it loads z3.
+        from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis
+
+        steps = self.build.model._interpreter.initial_transitions()
+        return DeadCellAnalysis(self.system, next(step.state for step in steps if step.state is not None))
+
+    def _search_swept(self, swept: SweptSystem) -> CheckResult:
         return self._search(swept.system, self.options, swept.descriptions, swept.swept_variables)
 
     def _search(
@@ -133,6 +180,8 @@ class GroupSearch:
     def _attach(self, search: BreadthFirstSearch) -> None:
         search.limits = replace(search.limits, max_time=self._time_left)
         search.interrupted = self.options.interrupted
+        if self._schedule is not None:
+            self._schedule.attach(search)
         if self.options.on_progress is not None:
             search.on_progress = ProgressAnnotator(search, self.options.on_progress, self.build.model)
 

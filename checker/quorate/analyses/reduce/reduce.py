@@ -8,7 +8,7 @@ from dataclasses import astuple, replace
 from itertools import zip_longest
 
 from quorate.analyses.reduce.group_search import GroupSearch, with_stop_reason
-from quorate.analyses.reduce.groups import ConeGroup, group_by_cone
+from quorate.analyses.reduce.groups import ConeGroup, group_by_cone, merge_nested
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.lint import lint_warnings
 from quorate.compiler.lint_timers import crashed_timer_warnings
@@ -52,22 +52,31 @@ def check_reduced(build: ModelBuild, properties: tuple[Property, ...], options: 
     # Compile everything first, so that all compile errors are reported together.
     build.system(properties)
     groups = group_by_cone(build, properties) if _can_move(build.model) else [ConeGroup(properties, None)]
+    limits = options.limits
+    # A small cone can be decided within a limit, or despite a failing step, that stops the search of a larger one.
+    if not (options.keep_going or limits.max_states or limits.max_depth or limits.max_time):
+        groups = merge_nested(build, groups, properties)
     results: list[CheckResult] = []
     skipped: list[PropertyResult] = []
-    for group in groups:
+    pending = list(groups)
+    while pending:
+        group = pending.pop(0)
         shortest = min((_step_count(result.trace) for result in results if result.trace is not None), default=None)
         stop = next((result.verdict for result in results if _ends_all_searches(result.verdict)), None)
         if stop is None and shortest == 0 and not options.keep_going:
             stop = Inconclusive(StoppedAtViolation())
         if stop is not None:
             skipped += [PropertyResult(prop.name, prop.kind, stop, prop.doc) for prop in group.properties]
-        elif shortest is None or options.keep_going:
-            results.append(GroupSearch(build, group, options, start_time).run())
+            continue
+        if shortest is None or options.keep_going:
+            result = GroupSearch(build, group, options, start_time).run()
         else:
             # Only a shorter counterexample could change the verdict.
-            limited = replace(options, limits=replace(options.limits, max_depth=shortest))
-            result = GroupSearch(build, group, limited, start_time).run()
-            results.append(with_stop_reason(result, Inconclusive(StoppedAtViolation()), ("depth",)))
+            result = GroupSearch(build, group, options, start_time, shortest).run()
+            result = with_stop_reason(result, Inconclusive(StoppedAtViolation()), ("depth",))
+        results.append(result)
+        if isinstance(result.verdict, Inconclusive) and result.verdict.cause == "memory":
+            pending[:0] = group.nested
     result = _combine(results, skipped, properties)
     if len(groups) > 1 or result.is_reduced:
         result = _without_coverage(result, build, properties)
@@ -111,7 +120,7 @@ def _combine(results: list[CheckResult], skipped: list[PropertyResult], properti
         return results[0]
     items = [*(item for result in results for item in result.properties), *skipped]
     by_name: dict[tuple[str, bool], PropertyResult] = {}
-    for item in sorted(items, key=lambda item: _shortest_first(item.verdict)):
+    for item in sorted(items, key=lambda item: (_shortest_first(item.verdict), isinstance(item.verdict, Inconclusive))):
         by_name.setdefault((item.name, item.kind == "fault"), item)
     declared = [by_name.pop((prop.name, False)) for prop in properties]
     cuts = _sum_cuts(results)

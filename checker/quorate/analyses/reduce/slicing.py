@@ -52,6 +52,11 @@ class ModelSlice:
         self.variables = {name: self._slice_type(kind) for name, kind in kept}
         self.removed = self._list_removed()
 
+    @property
+    def actions(self) -> tuple[ir.ActionIR, ...]:
+        """The remaining actions, with the types and variable indices of the full system."""
+        return self._cone.actions
+
     def contains(self, other: ModelSlice) -> bool:
         """Return True if this slice keeps every part of the state that another slice of the same model keeps."""
         return self._cone.places >= other._cone.places and self._stored_fields >= other._stored_fields

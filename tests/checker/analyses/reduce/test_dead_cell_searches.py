@@ -6,7 +6,6 @@ from dataclasses import replace
 import pytest
 
 from quorate import check
-from quorate.analyses.reduce import group_search
 from quorate.analyses.reduce.dead_cells.atoms import collect_atoms
 from quorate.analyses.reduce.dead_cells.budget import SolverBudget
 from quorate.analyses.reduce.dead_cells.candidates import BOOL, candidate_rules
@@ -151,8 +150,8 @@ def test_inferred_rules_preserve_the_findings_in_random_models(seed, tmp_path):
 
 
 @pytest.mark.parametrize("seed", seeds(1, 20))
-def test_counterexamples_of_swept_slices_replay_in_the_full_model(seed, tmp_path, monkeypatch):
-    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+def test_counterexamples_of_swept_slices_replay_in_the_full_model(seed, tmp_path, sweep_eagerly):
+    sweep_eagerly()
     model = random_model(1 + seed, tmp_path)
     full, reduced = (check(model, properties=["low"], reduce=reduce) for reduce in (False, True))
     if full.trace is not None and full.trace.fault is not None:

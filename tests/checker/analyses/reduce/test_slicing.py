@@ -26,7 +26,6 @@ from quorate import (
     step_invariant,
     within,
 )
-from quorate.analyses.reduce import group_search
 from quorate.analyses.reduce.slicing import slice_system
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_model
@@ -355,11 +354,38 @@ def test_each_cone_is_searched_once_and_a_whole_search_covers_assertions():
         def top(self):
             return self.y == 3
 
-    result = check(Several, reduce=True)
+    merged = check(Several, reduce=True)
+    assert [(len(search.properties), search.distinct) for search in merged.reductions] == [(5, 16)]
+    result = check(Several, reduce=True, keep_going=True)
     groups = [(set(search.properties), search.distinct) for search in result.reductions]
     assert groups == [({"safe", "also_x", "constant"}, 4), ({"both", "top"}, 16)]
     assert (result.states.distinct, sum(result.levels), result.not_checked) == (20, 20, ("deadlock",))
     assert len(result.properties["top"].witness) == 4
+
+
+def test_a_nested_cone_does_not_inherit_the_bounds_of_a_larger_one():
+    class Bounded(Model):
+        x, y = Bool(init=False), Int(0, 2, init=0)
+
+        @action()
+        def set_x(self):
+            self.x = True
+
+        @action()
+        def up_y(self):
+            within(self.y < 2)
+            self.y += 1
+
+        @invariant
+        def narrow(self):
+            return self.x or not self.x
+
+        @invariant
+        def wide(self):
+            return self.y < 3 or self.x
+
+    result = check(Bounded, reduce=True)
+    assert [item.verdict.name for item in result.properties] == ["holds", "holds within bounds"]
 
 
 def test_keep_going_finds_a_violation_in_every_group():
@@ -394,10 +420,10 @@ def test_a_limit_leaves_every_group_inconclusive(limit, cause):
         assert [item.verdict.cause for item in result.properties] == [cause, cause]
 
 
-def test_a_large_search_restarts_with_dead_cells_and_replays_its_counterexample(monkeypatch):
+def test_a_large_search_restarts_with_dead_cells_and_replays_its_counterexample(sweep_eagerly):
     variant = find_model("paxos:HalfIsEnough")
     model = variant(**variant.expected.found_at)
-    monkeypatch.setattr(group_search, "MIN_STATES_TO_SWEEP", 2)
+    sweep_eagerly()
     result = check(model, properties=["agreement"], reduce=True)
     assert result.reductions[0].dead_cells
     assert outcome(result) == outcome(check(model, properties=["agreement"]))

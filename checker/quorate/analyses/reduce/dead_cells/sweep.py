@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -14,7 +15,7 @@ from quorate.analyses.reduce.dead_cells.inference import infer_rule
 from quorate.analyses.reduce.dead_cells.rules import Rule, append_sweeps
 from quorate.analyses.reduce.dead_cells.verifier import StatePair, SymbolicSystem, find_objection
 from quorate.compiler import ir
-from quorate.host.deadline import Deadline
+from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.types import NodeType
 from quorate.search.symmetry.static_check import find_asymmetries
 from quorate.smt.values import CannotEncode
@@ -49,24 +50,66 @@ def sweep_dead_cells(
     `initial` maps variable names to their values in any initial state, before or after slicing. It only selects the
     reset values. Raises KeyboardInterrupt or DeadlineExceeded according to `deadline`.
     """
-    if system.temporal or not (candidates := candidate_rules(system, initial)):
-        return SweptSystem(system)
-    budget = SolverBudget(work_limit, deadline or Deadline())
-    try:
-        symbolic = SymbolicSystem(system, budget)
-    except CannotEncode:
-        return SweptSystem(system)
-    rules: list[Rule] = []
-    for position, candidate in enumerate(candidates):
-        share = max(work_limit // 3, budget.remaining // (len(candidates) - position))
-        with suppress(NoAnswerError, CannotEncode, RecursionError), budget.share(share):
-            pair = StatePair(symbolic, candidate.place, candidate.key, rules)
+    analysis = DeadCellAnalysis(system, initial, work_limit)
+    analysis.advance(deadline or Deadline())
+    return analysis.swept_system()
+
+
+class DeadCellAnalysis:
+    """The work of `sweep_dead_cells`, which can be done in several turns. All `rules` are proved at any time."""
+
+    def __init__(self, system: ir.System, initial: Mapping[str, Any], work_limit: int = WORK_LIMIT) -> None:
+        self.rules: list[Rule] = []
+        self.lost_seconds = 0.0
+        """The CPU time that the last turn spent on a candidate that it did not finish."""
+        self._system = system
+        self._work_limit = work_limit
+        self._candidates = [] if system.temporal else candidate_rules(system, initial)
+        self._symbolic: SymbolicSystem | None = None
+
+    @property
+    def is_finished(self) -> bool:
+        return not self._candidates
+
+    def advance(self, deadline: Deadline) -> None:
+        """Analyze the remaining candidates. After DeadlineExceeded, the next call repeats the interrupted one."""
+        if self.is_finished:
+            return
+        if self._symbolic is None:
+            try:
+                self._symbolic = SymbolicSystem(self._system, SolverBudget(self._work_limit, deadline))
+            except CannotEncode:
+                self._candidates.clear()
+                return
+        budget = self._symbolic.budget
+        budget.deadline = deadline
+        while self._candidates:
+            start = time.process_time()
+            units = budget.remaining
+            try:
+                self._analyze(self._symbolic, self._candidates[0])
+            except DeadlineExceeded:
+                budget.remaining = units
+                self.lost_seconds = time.process_time() - start
+                raise
+            del self._candidates[0]
+
+    def swept_system(self) -> SweptSystem:
+        """Return the system with the sweeps of the rules proved so far."""
+        if not self.rules:
+            return SweptSystem(self._system)
+        descriptions = tuple(describe_rule(self._system, rule) for rule in self.rules)
+        return SweptSystem(append_sweeps(self._system, self.rules), tuple(self.rules), descriptions)
+
+    def _analyze(self, symbolic: SymbolicSystem, candidate: Rule) -> None:
+        share = max(self._work_limit // 3, symbolic.budget.remaining // len(self._candidates))
+        with suppress(NoAnswerError, CannotEncode, RecursionError), symbolic.budget.share(share):
+            pair = StatePair(symbolic, candidate.place, candidate.key, self.rules)
             rule = infer_rule(pair, candidate)
-            if rule is not None and _keeps_symmetry(system, [*rules, rule]) and find_objection(pair, rule) is None:
-                rules.append(rule)
-    if not rules:
-        return SweptSystem(system)
-    return SweptSystem(append_sweeps(system, rules), tuple(rules), tuple(describe_rule(system, rule) for rule in rules))
+            if rule is None or not _keeps_symmetry(self._system, [*self.rules, rule]):
+                return
+            if find_objection(pair, rule) is None:
+                self.rules.append(rule)
 
 
 def _keeps_symmetry(system: ir.System, rules: Sequence[Rule]) -> bool:

@@ -1,0 +1,148 @@
+"""The schedule that interleaves the dead-cell analysis with a search, and limits its share of the CPU time.
+
+The search runs first, and pauses between levels to give the analysis a turn. All turns together take at most
+`FREE_SECONDS`, plus `SHARE` of the search's time so far, plus an advance of at most `MAX_ADVANCE_SECONDS` if the search
+is forecast to be long. Timing decides only which proved rules are used, and every such set preserves the verdicts.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from itertools import pairwise
+from typing import TYPE_CHECKING
+
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT
+
+if TYPE_CHECKING:
+    from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis
+
+SHARE = 0.15
+"""The CPU time that the analysis earns per CPU second of search."""
+FREE_SECONDS = 0.2
+"""The CPU time that the analysis starts with."""
+ADVANCE_SHARE = 0.1
+"""The CPU time that the analysis may borrow per CPU second that the search is forecast to need."""
+MAX_ADVANCE_SECONDS = 3.0
+"""The limit on that advance, which is lost if a violation ends the search early."""
+MIN_TURN_SECONDS = 0.5
+"""The shortest turn in which the analysis can make progress."""
+RESTART_SECONDS = 2.0
+"""The CPU time that a restart spends on compilation."""
+RESTART_FACTOR = 3.0
+"""The least ratio of the forecast time to the time that a restart discards. New rules may save nothing."""
+MIN_SLOWDOWN = 0.97
+"""The largest factor by which the forecast multiplies the growth rate from one level to the next."""
+MAX_FORECAST_LEVELS = 100
+
+
+class RestartWithRules(Exception):  # noqa: N818 - a control-flow signal, not an error
+    """A signal to abandon a search for one that uses the rules proved since it started."""
+
+
+class SweepSchedule:
+    """The account of one analysis over the successive searches of a group.
+
+    `create_analysis` is called at the first turn. No turn is taken before a search has `min_states` states.
+    """
+
+    def __init__(self, create_analysis: Callable[[], DeadCellAnalysis], min_states: int) -> None:
+        self._create_analysis = create_analysis
+        self._min_states = min_states
+        self.analysis: DeadCellAnalysis | None = None
+        self._start = time.process_time()
+        self._spent = 0.0
+        self._next_turn = MIN_TURN_SECONDS
+        self._rules_in_use = 0
+        self._search_start = 0.0
+        self._marks: list[tuple[int, float]] = []
+        """The number of expanded states and the search time at the start of each level."""
+
+    def attach(self, search: BreadthFirstSearch) -> None:
+        """Take turns with a search that uses all rules proved so far. Its `run` may raise RestartWithRules."""
+        self._rules_in_use = self._rule_count
+        self._search_start = self._search_seconds
+        search.on_level = lambda: self._on_level(search)
+
+    @property
+    def _rule_count(self) -> int:
+        return 0 if self.analysis is None else len(self.analysis.rules)
+
+    @property
+    def _search_seconds(self) -> float:
+        return time.process_time() - self._start - self._spent
+
+    def _on_level(self, search: BreadthFirstSearch) -> None:
+        if search.stats.expanded == 0:
+            self._marks = []
+            if self.analysis is None:
+                # Postpone the optimization of a kernel that the first turn may replace.
+                search.start_cpu_time = time.process_time()
+        self._marks = [*self._marks[-3:], (search.stats.expanded, self._search_seconds)]
+        # A search that uses symmetry reduction has already been large once. It only needs enough levels to forecast.
+        if search.store.count < (self._min_states if search.canonicalizer is None else self._min_states // 10):
+            return
+        forecast = self._forecast_seconds(search)
+        # Rules are of no use to a search that ends before a restart would pay off.
+        if forecast < RESTART_SECONDS + RESTART_FACTOR * (self._search_seconds - self._search_start):
+            return
+        credit = analysis_allowance(self._search_seconds, forecast) - self._spent
+        if credit >= self._next_turn and not (self.analysis and self.analysis.is_finished):
+            self._take_turn(search, credit)
+        if self._rule_count > self._rules_in_use:
+            raise RestartWithRules
+
+    def _take_turn(self, search: BreadthFirstSearch, seconds: float) -> None:
+        search.expander.pause()
+        time_left = search.limits.time_left(time.perf_counter() - search.start_time)
+        start = time.process_time()
+        deadline = Deadline(
+            min(seconds, math.inf if time_left is None else time_left), search.interrupted, time.process_time
+        )
+        self.analysis = self.analysis or self._create_analysis()
+        with suppress(DeadlineExceeded):
+            self.analysis.advance(deadline)
+        elapsed = time.process_time() - start
+        self._spent += elapsed
+        search.start_cpu_time += elapsed
+        # An interrupted candidate starts over, so its next turn must be longer.
+        self._next_turn = max(MIN_TURN_SECONDS, 2 * self.analysis.lost_seconds)
+
+    def _forecast_seconds(self, search: BreadthFirstSearch) -> float:
+        """Estimate the CPU time that the search still needs, unless it finds a violation."""
+        finder = search.symmetry_finder
+        if finder is not None and finder.is_pending and finder.threshold <= MIN_STATES_FOR_SMT:
+            # Symmetry reduction may be about to remove most of the states.
+            return 0.0
+        # The fastest recent level is the one least distorted by compilation.
+        rates = ((end - start) / (after - before) for (before, start), (after, end) in pairwise(self._marks))
+        sizes = [end - begin for begin, end in pairwise((0, *search.level_ends[-6:]))][-5:]
+        return min(rates, default=0.0) * forecast_states(sizes)
+
+
+def analysis_allowance(search_seconds: float, forecast_seconds: float) -> float:
+    """Return the CPU time that all turns together may have taken at this point of a search."""
+    return FREE_SECONDS + SHARE * search_seconds + min(MAX_ADVANCE_SECONDS, ADVANCE_SHARE * forecast_seconds)
+
+
+def forecast_states(sizes: Sequence[int]) -> float:
+    """Estimate the number of states in the last of these BFS levels and in all later ones.
+
+    Level sizes usually follow a bell curve, so the growth rate is assumed to keep falling as it did recently. Rates are
+    taken over two levels, because requests and replies make the sizes alternate.
+    """
+    size = total = float(sizes[-1])
+    if len(sizes) < 5:
+        return total
+    growth = math.sqrt(sizes[-1] / sizes[-3])
+    earlier_growth = math.sqrt(sizes[-3] / sizes[-5])
+    slowdown = min(MIN_SLOWDOWN, math.sqrt(growth / earlier_growth))
+    for _ in range(MAX_FORECAST_LEVELS):
+        growth *= slowdown
+        size *= growth
+        total += size
+    return total

@@ -1,0 +1,115 @@
+"""The interleaving of the dead-cell analysis with a search. The schedule runs on a simulated clock."""
+
+from math import comb
+from types import SimpleNamespace
+
+import pytest
+
+from quorate import check
+from quorate.analyses.reduce import schedule
+from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis, sweep_dead_cells
+from quorate.analyses.reduce.schedule import RestartWithRules, SweepSchedule, forecast_states
+from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.language.loading.finder import find_model
+from quorate.language.loading.property_selection import select_properties
+from quorate.search.limits import Limits
+
+SECONDS_PER_STATE = 1e-6
+
+
+class Simulation:
+    """A search with given level sizes, and an analysis that uses all its time and proves `rules` in its first turn."""
+
+    is_finished = False
+    lost_seconds = 0.0
+
+    def __init__(self, monkeypatch, rules=()):
+        self.rules = rules
+        self.search_seconds = 0.0
+        self.analysis_seconds = 0.0
+        monkeypatch.setattr(schedule, "time", SimpleNamespace(process_time=self.now, perf_counter=self.now))
+
+    def now(self):
+        return self.search_seconds + self.analysis_seconds
+
+    def advance(self, deadline):
+        self.analysis_seconds += deadline.remaining
+        raise DeadlineExceeded
+
+    def run(self, sizes):
+        search = SimpleNamespace(
+            stats=SimpleNamespace(expanded=0),
+            store=SimpleNamespace(count=0),
+            expander=SimpleNamespace(pause=lambda: None),
+            level_ends=[],
+            canonicalizer=None,
+            symmetry_finder=None,
+            limits=Limits(),
+            start_time=0.0,
+            interrupted=lambda: False,
+        )
+        SweepSchedule(lambda: self, 100_000).attach(search)
+        for size in sizes:
+            search.store.count += size
+            search.level_ends.append(search.store.count)
+            search.on_level()
+            search.stats.expanded += size
+            self.search_seconds += size * SECONDS_PER_STATE
+
+
+def hypercube(bits):
+    """Return the level sizes of a model that sets independent bits."""
+    return [comb(bits, level) for level in range(bits + 1)]
+
+
+@pytest.mark.parametrize("bits", range(10, 32, 2))
+def test_a_fruitless_analysis_costs_a_fraction_of_the_search(bits, monkeypatch):
+    simulation = Simulation(monkeypatch)
+    simulation.run(hypercube(bits))
+    assert simulation.analysis_seconds <= 0.3 * simulation.search_seconds + 1
+
+
+@pytest.mark.parametrize("depth", range(4, 12))
+def test_an_early_violation_loses_at_most_the_advance(depth, monkeypatch):
+    simulation = Simulation(monkeypatch)
+    simulation.run(hypercube(40)[:depth])
+    assert simulation.analysis_seconds <= 0.15 * simulation.search_seconds + 3.21
+
+
+def test_only_a_long_search_restarts_and_does_so_early(monkeypatch):
+    Simulation(monkeypatch, rules=["rule"]).run(hypercube(19))
+    simulation = Simulation(monkeypatch, rules=["rule"])
+    with pytest.raises(RestartWithRules):
+        simulation.run(hypercube(30))
+    assert simulation.search_seconds < 1
+
+
+@pytest.mark.parametrize("depth", range(6, 24))
+def test_the_forecast_of_a_bell_curve_does_not_overshoot_by_much(depth):
+    sizes = hypercube(24)
+    assert sizes[depth] <= forecast_states(sizes[: depth + 1]) <= 2 * sum(sizes[depth:])
+
+
+@pytest.mark.slow
+def test_an_interrupted_analysis_resumes_and_proves_the_same_places():
+    model = find_model("paxos")(acceptors=2, ballots=2)
+    system = ModelBuild(model).system(select_properties(model, ["agreement"]))
+    initial = model.initial_states()[0]
+    analysis = DeadCellAnalysis(system, initial)
+    # This deadline expires as soon as the first rule is proved.
+    with pytest.raises(DeadlineExceeded):
+        analysis.advance(Deadline(1000, clock=lambda: 1000 * len(analysis.rules)))
+    assert (len(analysis.rules), analysis.is_finished) == (1, False)
+    analysis.advance(Deadline())
+    assert [rule.place for rule in analysis.rules] == [rule.place for rule in sweep_dead_cells(system, initial).rules]
+
+
+@pytest.mark.slow
+def test_the_analysis_runs_at_a_state_limit_even_if_it_has_earned_no_time():
+    model = find_model("paxos")(acceptors=2, ballots=2)
+    full = check(model, properties=["agreement"], reduce=True)
+    limited = check(model, properties=["agreement"], reduce=True, max_states=full.states.distinct - 1)
+    assert not full.reductions[0].dead_cells
+    assert limited.reductions[0].dead_cells
+    assert limited.verdict == full.verdict
