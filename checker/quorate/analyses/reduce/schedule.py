@@ -1,8 +1,8 @@
 """The schedule that interleaves the dead-cell analysis with a search, and limits its share of the CPU time.
 
 The search runs first, and pauses between levels to give the analysis a turn. All turns together take at most
-`FREE_SECONDS`, plus `SHARE` of the search's time so far, plus an advance of at most `MAX_ADVANCE_SECONDS` if the search
-is forecast to be long. Timing decides only which proved rules are used, and every such set preserves the verdicts.
+`FREE_SECONDS`, plus `SHARE` of the search's time so far, plus a capped advance if the search is forecast to be long.
+Timing decides only which proved rules are used, and every such set preserves the verdicts.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ FREE_SECONDS = 0.2
 ADVANCE_SHARE = 0.1
 """The CPU time that the analysis may borrow per CPU second that the search is forecast to need."""
 MAX_ADVANCE_SECONDS = 3.0
-"""The limit on that advance, which is lost if a violation ends the search early."""
+"""The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved."""
 MIN_TURN_SECONDS = 0.5
 """The shortest turn in which the analysis can make progress."""
 RESTART_SECONDS = 2.0
@@ -90,11 +90,18 @@ class SweepSchedule:
         # Rules are of no use to a search that ends before a restart would pay off.
         if forecast < RESTART_SECONDS + RESTART_FACTOR * (self._search_seconds - self._search_start):
             return
-        credit = analysis_allowance(self._search_seconds, forecast) - self._spent
+        self._offer_turn(search, forecast)
+        if self._rule_count > self._rules_in_use:
+            # The first rule raises the allowance. Using it now can save a second restart.
+            self._offer_turn(search, forecast)
+            raise RestartWithRules
+
+    def _offer_turn(self, search: BreadthFirstSearch, forecast: float) -> None:
+        max_advance = MAX_ADVANCE_SECONDS * (2 if self._rule_count else 1)
+        allowance = FREE_SECONDS + SHARE * self._search_seconds + min(max_advance, ADVANCE_SHARE * forecast)
+        credit = allowance - self._spent
         if credit >= self._next_turn and not (self.analysis and self.analysis.is_finished):
             self._take_turn(search, credit)
-        if self._rule_count > self._rules_in_use:
-            raise RestartWithRules
 
     def _take_turn(self, search: BreadthFirstSearch, seconds: float) -> None:
         search.expander.pause()
@@ -122,11 +129,6 @@ class SweepSchedule:
         rates = ((end - start) / (after - before) for (before, start), (after, end) in pairwise(self._marks))
         sizes = [end - begin for begin, end in pairwise((0, *search.level_ends[-6:]))][-5:]
         return min(rates, default=0.0) * forecast_states(sizes)
-
-
-def analysis_allowance(search_seconds: float, forecast_seconds: float) -> float:
-    """Return the CPU time that all turns together may have taken at this point of a search."""
-    return FREE_SECONDS + SHARE * search_seconds + min(MAX_ADVANCE_SECONDS, ADVANCE_SHARE * forecast_seconds)
 
 
 def forecast_states(sizes: Sequence[int]) -> float:
