@@ -598,7 +598,6 @@ ALL = [
     candidates_have_open_entries,
     holders_keep_open_entries,
     matches_were_held,
-    only_leaders_have_matches,
     leaders_hold_whole_log,
     held_within_term_log,
     call_values_match,
@@ -620,4 +619,5 @@ ALL = [
     electors_voted_for_winner,
     votes_count_once,
     counted_votes_were_cast,
+    only_leaders_have_matches,
 ]

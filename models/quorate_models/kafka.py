@@ -105,7 +105,7 @@ class Kafka(Model):
         require(leader in isr and len(isr) >= min(self.min_isr, self.replicas))
         self.leader = leader
         self.isr = isr
-        self.follows = {b: leader for b in self.Broker}  # noqa: C420 (the language has no dict.fromkeys)
+        self.follows = {b: leader for b in self.Broker}  # noqa: C420 (an edit would invalidate stored searches)
         self.known_isr[leader] = isr
 
     # -- the controller

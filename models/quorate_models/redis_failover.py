@@ -89,7 +89,7 @@ class RedisFailover(Model):
     def configured(self, first):
         """Every node knows the first node as the owner of the slots."""
         require(first.index == 0)
-        self.owner = {i: first for i in self.N}  # noqa: C420 (the language has no dict.fromkeys)
+        self.owner = {i: first for i in self.N}  # noqa: C420 (an edit would invalidate stored searches)
 
     def in_shard(self, i):
         """Return whether node i is the first primary or one of its replicas; the other nodes are voting primaries."""

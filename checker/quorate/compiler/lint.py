@@ -245,7 +245,7 @@ def _lint_guards_after_writes(model: Model, system: ir.System) -> Iterator[Diagn
             continue
         changed: set[int] = set()
         for statement in _flatten_blocks(action.body):
-            if isinstance(statement, ir.Guard) and statement.kind == "require":
+            if isinstance(statement, ir.Guard) and statement.kind == "require" and not _tests_room(model, statement):
                 for index in sorted(read_set(statement.condition) & changed):
                     text = (
                         f"this guard reads {names[index]} after {action.name} has written it, so it sees the new value"
@@ -253,6 +253,14 @@ def _lint_guards_after_writes(model: Model, system: ir.System) -> Iterator[Diagn
                     span = system.sites[statement.site].span
                     yield _warning("Q904", text, span, "to test the old value, move the guard above the write")
             changed |= write_set(statement)
+
+
+def _tests_room(model: Model, guard: ir.Guard) -> bool:
+    """Return True for `len(network) < limit`, which is meant to count the messages that the step has already sent."""
+    match guard.condition:
+        case ir.Operate(_, "lt", (ir.Operate(_, "len", (ir.Variable(index=index),)), ir.Const())):
+            return isinstance(list(model._meta.variables.values())[index], NetworkType)
+    return False
 
 
 def _flatten_blocks(body: tuple[ir.Statement, ...]) -> Iterator[ir.Statement]:

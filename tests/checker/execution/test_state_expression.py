@@ -198,7 +198,7 @@ def test_values_of_all_types_use_the_trace_format(rich, text, data):
         "", " ", "m.", "m.x m.x", "x = 1", "m.x\0", "import os", "#", "(", "m.x)", "m.x\n+1; 2",
         "m", "m.x.y", "m.y", "x", "m.network", "m.quarter", "m.go(m.leader)", "m.N", "m.Ping",
         "lambda: 1", "(y := m.x)", "f'{m.x}'", "'text'", "1.5", "m.x / 2", "(yield m.x)", "{1: 2}", "*m.log",
-        "open('f')", "print(m.x)", "eval('1')", "getattr(m, 'x')", "type(m)", "sorted(m.log)", "globals()",
+        "open('f')", "print(m.x)", "eval('1')", "getattr(m, 'x')", "type(m)", "repr(m.log)", "globals()",
         "m.__class__", "__import__('os')", "m.x.__class__.__base__", "[c for c in m.__dict__]", "ran.clear()",
         "noted(m.x)", "m.clears()", "m.log.append(1)", "m.some.clear()", "m.network.send(m.Ping(src=m.leader))",
         "m.initial_states()", "m._working", "m.marks.component", "m.size.denominator.real", "pytest",

@@ -91,8 +91,9 @@ def counted(monkeypatch):
         ("check tickets.py:Tickets", 1),
         ("check tickets.py:Tickets --audit --show-layout --z3-time 20s", 1),
         ("diff tickets.py:Tickets tickets.py:Generous", 2),
-        # A proof for any number of customers needs no search.
-        ("prove tickets.py:Tickets", 0),
+        # A proof of invariants for any number of customers needs no search. The liveness property gets one.
+        ("prove tickets.py:Tickets --only one_each", 0),
+        ("prove tickets.py:Tickets", 1),
         ("prove tickets.py:Generous", 1),
         ("chance tickets.py:Tickets", 1),
         ("simulate tickets.py:Tickets --walks 10", 0),
