@@ -25,6 +25,9 @@ unexport PYTHONDONTWRITEBYTECODE
 # Two workers; an idle worker steals tests from the other.
 PYTEST := $(BIN)/python -m pytest -n 2 --dist worksteal
 
+# The tests of `test-both`, and of the targets that call it.
+MARKERS ?= not full
+
 # Pyodide, from npm, and the PyPI packages built for it.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
@@ -63,7 +66,7 @@ test-slow: $(DEV)
 	@$(PYTEST) -m "slow and not full" $(TESTS)
 
 test-both: $(DEV)
-	@$(PYTEST) $(TESTS)
+	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 test-full: $(DEV)
 	@$(PYTEST) -m "full or not full" --hypothesis-profile=full
@@ -78,7 +81,7 @@ test-browser: $(DEV) playground
 # Verify the lower bounds in pyproject.toml. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:
 	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
-		TESTS="$(addprefix tests/checker/,smt codegen search $(addprefix analyses/,probabilistic prove disk_search)) \
+		TESTS="$(addprefix tests/checker/,smt codegen search analyses/prove analyses/disk_search extensions/probabilistic) \
 			tests/reports/extensions/probabilistic tests/checker/extensions/conformance/test_validation_and_stateful.py"
 
 test-newest:

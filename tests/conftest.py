@@ -6,6 +6,7 @@ import gc
 import io
 import json
 import time
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,6 +22,7 @@ settings.register_profile("full", untimed, derandomize=False, max_examples=2_000
 settings.load_profile("quick")
 
 WEEK = 7 * 24 * 3600
+SAMPLE_INTERVAL = 3
 
 
 def pytest_collection_finish() -> None:
@@ -126,12 +128,18 @@ def _closed(part):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Expand `slow_after_first` before pytest selects by markers, and run the tests of real code first.
+    """Expand `slow_after_first` and `sampled` before pytest selects by markers, and run the tests of real code first.
 
     Deterministic simulation scans all objects in the process, and each test leaves some behind.
     """
     seen = set()
+    cases = Counter()
     for item in items:
+        if item.get_closest_marker("sampled") and not item.get_closest_marker("full"):
+            function = item.nodeid.partition("[")[0]
+            if cases[function] % SAMPLE_INTERVAL:
+                item.add_marker("full")
+            cases[function] += 1
         if item.get_closest_marker("slow_after_first") and not item.get_closest_marker("full"):
             function = item.nodeid.partition("[")[0]
             if function in seen:

@@ -51,7 +51,8 @@ class BuiltinWriter(Writer):
 
     def truth(self, depth):
         if depth <= 0 or self.chance(85):
-            return super().truth(depth)
+            text = super().truth(depth)
+            return text.replace(".issubset(", ".isdisjoint(") if ".issubset(" in text and self.chance(50) else text
         kinds = [self.small, self.pick([self.rank, BoolType(), self.small])]
         left, right = (", ".join(self.value(kind, depth - 1) for kind in kinds) for _ in range(2))
         return f"({self.pick(['({})', '[({})][0]']).format(left)} {self.pick(ORDER)} ({right}))"

@@ -6,6 +6,7 @@ engines share.
 
 import ast
 import contextlib
+import itertools
 import random
 import re
 from pathlib import Path
@@ -27,7 +28,7 @@ REFERENCE = Path(__file__).parents[2] / "docs" / "reference" / "language"
 PAGES = "\n".join(page.read_text() for page in sorted(REFERENCE.glob("*.md")))
 EXAMPLES = re.sub("#.*", "", " ".join(re.findall(r"```python\n(.*?)```", PAGES, re.DOTALL)))
 # Documented constructs that are excluded: those for variants, proofs, diagrams and analyses other than `check`.
-UNKNOWN = {"with_faults", "violates", "chance", "expected", "refines", "History", "milestone", "linearizable"}
+UNKNOWN = {"with_faults", "violates", "chance", "expected", "refines", "History", "milestone", "linearizable", "Assume"}
 LANGUAGE = {name for name in quorate.__all__ if re.search(rf"\b{name}\b", EXAMPLES)} - UNKNOWN
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 
@@ -262,14 +263,15 @@ any all sum min max len abs range int set super require within
 
 
 @pytest.mark.slow
-def test_random_models_cover_the_whole_language(probe, programs, folder):
+def test_random_models_cover_the_whole_language(probe, programs, module, folder):
     """They use every name, method and construct in docs/reference/language/, and every operator."""
     methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGES))
     assert {"issubset", "pop", "items", "send"} <= methods
     missing = {*methods, *BODIES.split(), *LANGUAGE}
     operators = {*OPERATORS, *COLLECTION_OPERATORS}
-    for seed in range(300):
-        text = programs.Writer(random.Random(seed)).model()
+    writers = (programs.Writer, module("builtin_programs").BuiltinWriter)
+    for seed, writer in itertools.product(range(300), writers):
+        text = writer(random.Random(seed)).model()
         for node in ast.walk(ast.parse(text)):
             missing -= {type(node).__name__, getattr(node, "id", None), getattr(node, "attr", None)}
         if operators:

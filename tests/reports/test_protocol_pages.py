@@ -24,6 +24,7 @@ def assert_abridges(shown, printed):
     assert [line for line in normalized(shown) if line not in remaining] == []
 
 
+@pytest.mark.full
 def test_readme_demo_output_is_current(quorate, repository):
     readme = (repository / "README.md").read_text()
     (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)

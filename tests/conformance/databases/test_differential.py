@@ -46,6 +46,7 @@ def test_model_includes_the_outcomes_of_one_program(driver, database):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("database", "level"), CASES)
+@pytest.mark.sampled
 def test_model_includes_the_outcomes_of_the_server(driver, database, level):
     seed = 100 * CASES.index((database, level))
     assert_included(

@@ -99,6 +99,7 @@ def told(*said, adapter=Code, **arguments):
         ({"waiting": {uuid.UUID(int=1)}}, {"o": uuid.UUID(int=1)}),
     ],
 )
+@pytest.mark.sampled
 def test_common_python_values_are_normalized(adapter, state, arguments):
     told("sell", state, adapter=adapter, **arguments)
     told(Shop.sell, state, adapter=adapter, **arguments)
