@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import plural_node_noun
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
@@ -14,7 +15,7 @@ from quorate_reports.commands.suite.config import SuiteEntry
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.console import BAD, GOOD, WARN
-from quorate_reports.text.proof_scope import format_full_scope, plural_node_noun
+from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_parameters
 from quorate_reports.text.wording import format_assumptions, pluralize
 
