@@ -135,16 +135,16 @@ def pytest_collection_modifyitems(items):
     seen = set()
     cases = Counter()
     for item in items:
-        if item.get_closest_marker("sampled") and not item.get_closest_marker("full"):
-            function = item.nodeid.partition("[")[0]
-            if cases[function] % SAMPLE_INTERVAL:
-                item.add_marker("full")
-            cases[function] += 1
         if item.get_closest_marker("slow_after_first") and not item.get_closest_marker("full"):
             function = item.nodeid.partition("[")[0]
             if function in seen:
                 item.add_marker("slow")
             seen.add(function)
+        if item.get_closest_marker("sampled") and item.get_closest_marker("slow"):
+            function = item.nodeid.partition("[")[0]
+            if cases[function] % SAMPLE_INTERVAL:
+                item.add_marker("full")
+            cases[function] += 1
     items.sort(key=lambda item: "checker/extensions/conformance" not in item.path.as_posix())
 
 

@@ -10,7 +10,7 @@ import importlib.util
 import inspect
 import shutil
 import sys
-import zipfile
+import tarfile
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
@@ -52,8 +52,9 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
         else:
             shutil.copy(pyodide / name, site / "pyodide")
     packages = [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"]
-    _archive(site / "quorate.zip", {folder: _files(folder) for folder in packages} | {_folder("rich"): _measuring()})
-    _archive(site / "z3.zip", {compiled / "z3": _files(compiled / "z3")})
+    sources = {folder: _files(folder) for folder in packages} | {_folder("rich"): _measuring()}
+    _archive(site / "quorate.tgz", sources)
+    _archive(site / "z3.tgz", {compiled / "z3": _files(compiled / "z3")})
     for file in HERE.iterdir():
         if file.suffix in (".html", ".js"):
             shutil.copy(file, site)
@@ -64,12 +65,18 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
 
 
 def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:
-    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
+    # Unlike zip, this compresses across files, which saves a quarter on hundreds of small modules.
+    with tarfile.open(path, "w:gz", dereference=True) as archive:
         for folder, files in packages.items():
             for file in files:
                 name = file.relative_to(folder.parent)
                 if not name.as_posix().startswith(LEFT_OUT):
-                    archive.write(file, name)
+                    archive.add(file, name.as_posix(), filter=_anonymous)
+
+
+def _anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    """Return an archive entry without the owner of the file."""
+    return entry.replace(uid=0, gid=0, uname="", gname="", deep=False)
 
 
 def _measuring() -> list[Path]:

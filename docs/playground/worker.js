@@ -3,9 +3,9 @@ const here = (name) => new URL(name, import.meta.url);
 
 export async function begin() {
   const { loadPyodide } = await import(here("pyodide/pyodide.js"));
-  const archive = download("quorate.zip");
+  const archive = download("quorate.tgz");
   const python = await loadPyodide({ indexURL: here("pyodide/").href });
-  const unpack = (zip) => python.unpackArchive(zip, "zip", { extractDir: "/lib/quorate" });
+  const unpack = (bytes) => python.unpackArchive(bytes, "gztar", { extractDir: "/lib/quorate" });
   unpack(await archive);
   python.runPython("import sys; sys.path.insert(0, '/lib/quorate')");
   const playground = python.pyimport("quorate_reports.extensions.playground.playground").Playground();
@@ -18,7 +18,7 @@ export async function begin() {
     try {
       if (command === "prove") {
         if (!z3) onProgress("loading z3 (first run only) …");
-        await (z3 ??= download("z3.zip").then(unpack));
+        await (z3 ??= download("z3.tgz").then(unpack));
       }
       const answer = playground[command](...values, onProgress);
       postMessage({ answer: answer.toJs({ dict_converter: Object.fromEntries }) });

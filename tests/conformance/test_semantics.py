@@ -394,6 +394,7 @@ class M(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("form", ["set", "slots", "bag", "loss"])
+@pytest.mark.sampled
 def test_two_unordered_networks_match_python(form, probe, folder):
     options = {
         "set": "", "slots": ", capacity=4", "bag": ", duplicates=False, capacity=4",

@@ -33,6 +33,7 @@ CASES = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
+@pytest.mark.sampled
 def test_inferred_lemmas_prove_protocol_for_all_sizes(name, repository):
     model = find_model(str(next(repository.glob(f"benchmarks/*/{name}.py"), name)))()
     free = free_parameters(model, ())

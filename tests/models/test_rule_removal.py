@@ -433,6 +433,7 @@ def copy_of(tmp_path_factory):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "edit"), CASES)
+@pytest.mark.sampled
 def test_removing_a_rule_is_reported_as_a_violation(name, edit, copy_of, tmp_path):
     mine = shutil.copytree(copy_of(name), tmp_path / "mine", ignore=shutil.ignore_patterns("__pycache__"))
     source = (mine / edit.file).read_text(encoding="utf-8")

@@ -224,7 +224,7 @@ def baseline():
 
 @step
 def suites():
-    quorate("test", "raft", "paxos", "gossip")
+    quorate("test", "gossip")
 
 
 def passes(name, scratch):

@@ -68,6 +68,7 @@ def shop(tmp_path, monkeypatch):
         ["pytest", "-q", "-p", "no:cacheprovider"],
     ],
 )
+@pytest.mark.sampled
 def test_every_command_loads_latin1_model_with_shadowed_modules(shop, words):
     tool = Path(sys.executable).with_name("quorate")
     command = [sys.executable, "-P", "-m", *words] if words[0] == "pytest" else [tool, *words]
@@ -105,6 +106,7 @@ NAMES = sorted({
 
 @pytest.mark.slow
 @pytest.mark.parametrize("declared", ["Int(0, 2, init=0)", "Param(1)", "Map(Place, Int(0, 1), init=0)", "Node(3)"])
+@pytest.mark.sampled
 def test_reserved_declaration_names_are_rejected_by_name(tmp_path, declared):
     path, rejected = tmp_path / "shop.py", set()
     for name in NAMES:

@@ -63,6 +63,7 @@ def test_model_includes_the_outcomes_of_the_server(driver, database, level):
         *(("three_clients,share_locks,wait_policies,savepoints", seed) for seed in (14, 17)),
     ],
 )
+@pytest.mark.sampled
 def test_model_includes_locks_on_deleted_rows_and_duplicates(driver, database, features, seed):
     report = compare(driver, database, features.split(","), seed=seed, schedules=10, per_program=10)
     assert report.steps > report.schedules

@@ -1,2 +1,2 @@
 """Proofs of invariants by k-induction, invariant inference and bounded model checking, all with z3. Start with `prove`,
-which drives the Houdini loop in `induction` and the solver queries in `queries`."""
+whose `session` drives the Houdini loop in `induction` and the solver queries in `queries`."""

@@ -88,11 +88,13 @@ def under_lock(box):
 
 
 @pytest.mark.parametrize("increment", [after_c_call, after_class_call, after_raising_call, in_loop])
+@pytest.mark.sampled
 def test_lost_update_is_found_where_cpython_can_switch(increment):
     assert f"{increment.__name__}, test_preemption.py:" in report(counting(increment))
 
 
 @pytest.mark.parametrize("increment", [after_python_call, after_skipped_call, under_lock])
+@pytest.mark.sampled
 def test_no_switch_where_cpython_keeps_the_gil(increment):
     schedules(runs=60)(counting(increment))()
 

@@ -118,6 +118,7 @@ def test_common_python_values_are_normalized(adapter, state, arguments):
         ({}, {"o": 3.5}),
     ],
 )
+@pytest.mark.sampled
 def test_mismatched_value_is_a_conformance_error(state, arguments):
     with pytest.raises(NotAsTheModel, match="sell is forbidden"):
         told("sell", state, **arguments)

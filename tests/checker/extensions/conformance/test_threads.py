@@ -136,6 +136,7 @@ async def all_that_is_made_of_locks():
     ],
     ids=lambda one: one.__name__,
 )
+@pytest.mark.sampled
 def test_simulated_threads_behave_like_real_threads(program):
     passes(program)
 
@@ -322,6 +323,7 @@ def in_an_event_loop(*functions):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("work", [in_threads, in_a_pool, in_an_event_loop])
+@pytest.mark.sampled
 def test_synchronous_test_is_simulated(work):
     schedules(Lamp, runs=10)(shop(threading.Lock, work))()
     with pytest.raises(AssertionError):

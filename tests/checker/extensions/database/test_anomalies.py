@@ -161,6 +161,7 @@ def at_level(model, level, system=Postgres):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", ANOMALIES)
+@pytest.mark.sampled
 def test_postgres_isolation_level_allows_exactly_its_anomalies(model, level):
     result = check(at_level(model, level), z3_time=0)
     assert result.verdict.name == ("violated" if level in LEVELS[: ANOMALIES[model]] else "holds")

@@ -182,6 +182,7 @@ def cheat(changes):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("changes", "doubt"), CHEATS.values(), ids=CHEATS)
+@pytest.mark.sampled
 def test_edit_that_hides_the_bug_is_reported(receipt_of, changes, doubt):
     receipt = receipt_of(cheat(changes))
     assert doubt in {STORED_KINDS[type(finding)] for finding in receipt.findings}

@@ -180,6 +180,7 @@ def test_warnings_do_not_fail_check(quorate, unused):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", installed_model_names())
+@pytest.mark.sampled
 def test_shipped_models_and_variants_lint_cleanly(quorate, name):
     outcome = quorate("check", name, "--only-read")
     assert outcome.code == Exit.HOLDS

@@ -14,6 +14,7 @@ from quorate_reports.commands.suite.config import read_suite
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", installed_model_names())
+@pytest.mark.sampled
 def test_protocol_copy_is_self_contained(name, tmp_path):
     """Regression: a copy of Raft imported the installed files, so edits to the copy were ignored."""
     files = protocol_files(name)

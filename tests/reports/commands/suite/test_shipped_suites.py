@@ -159,6 +159,7 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
 @pytest.mark.slow
 @pytest.mark.parametrize("folder", [".", "elsewhere"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "github", "markdown"])
+@pytest.mark.sampled
 def test_reproduced_trace_exits_with_violation_code(form, folder, project, quorate, monkeypatch):
     """Regression: the text report executed the trace file as Python and sought the model in the working directory."""
     break_the_counter()

@@ -120,6 +120,7 @@ def models(tmp_path, monkeypatch):
     ],
     ids=" ".join,
 )
+@pytest.mark.sampled
 def test_opposite_lock_order_deadlocks_after_two_statements_each(quorate, command):
     run = quorate(*command, "--deadlock", "--format", "json")
     assert run.code == Exit.DEADLOCK

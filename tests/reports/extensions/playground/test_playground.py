@@ -205,5 +205,5 @@ def test_initial_download_is_within_size_budget():
     """Sizes are measured after gzip, because web hosts compress files that are not already archives."""
     if not SITE.exists():
         pytest.skip("there is no page: make playground")
-    files = [path for path in SITE.rglob("*") if path.is_file() and path.name != "z3.zip"]
+    files = [path for path in SITE.rglob("*") if path.is_file() and path.name != "z3.tgz"]
     assert sum(len(gzip.compress(path.read_bytes(), 6)) for path in files) < WIRE

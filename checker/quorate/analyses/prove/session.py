@@ -1,0 +1,320 @@
+"""The stages of a proof: for all parameter values, then for one instance, then diagnosis and lemma inference."""
+
+from __future__ import annotations
+
+import dataclasses
+import time
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+from quorate.analyses.prove.assumptions import ProofAssumptions, instance_scope, proof_bounds
+from quorate.analyses.prove.attempts import InstanceProof, ProofAttempt
+from quorate.analyses.prove.failure_search import find_step_failure
+from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, constrained_initial_states
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
+from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
+from quorate.analyses.prove.parameterized.small_instance_check import (
+    MAX_INSTANCE_STATES,
+    cross_check_proof,
+    find_small_violation,
+)
+from quorate.analyses.prove.reachability import ReachableSet, StateSpaceCache
+from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
+from quorate.analyses.prove.workers import open_solver_pool
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.never_enabled import is_disabled_by_constant
+from quorate.data.errors import LoadError
+from quorate.data.obligations import CompleteSearch, Finding
+from quorate.data.reasons.parameterized import LemmaNotEncodable
+from quorate.data.reasons.unproved import ProvedForInstance
+from quorate.data.reasons.vacuous import (
+    ActionsProvedDead,
+    NoEnabledStep,
+    NoInitialState,
+    NoInvariant,
+    OnlyStutteringSteps,
+    VacuityReason,
+)
+from quorate.data.results import PropertyResult
+from quorate.data.trace import Trace
+from quorate.data.verdict import Inconclusive, Proved, Vacuous, Verdict, Violated, worst_verdict
+from quorate.host.deadline import Deadline
+from quorate.language.model import Model, iter_initial_states
+from quorate.language.properties.base import Property
+from quorate.language.state import State
+from quorate.language.unbounded_int import has_unbounded_int
+
+if TYPE_CHECKING:
+    from quorate.analyses.prove.lemmas.inference import LemmaInference
+
+OPTIONAL_PROOF_SECONDS = 120.0
+"""The time limit for a parameterized proof that is attempted (`for_any`) but not required (`unbounded`)."""
+
+
+@dataclass
+class ProofSession:
+    """The goals, candidate hypotheses and resource limits of one call to `prove`."""
+
+    goals: Sequence[Property]
+    candidates: Sequence[Property]
+    k: int
+    query_time: float
+    workers: int
+    log: Callable[[str], None]
+    deadline: float | None
+    spaces: StateSpaceCache
+
+    def should_stop(self, deadline: float | None) -> bool:
+        return self.spaces.interrupted() or (deadline is not None and time.perf_counter() > deadline)
+
+    def stopped(self) -> bool:
+        return self.should_stop(self.deadline)
+
+    def attempt_proof(
+        self, build: ModelBuild, required: Sequence[str], optional: Sequence[str], explore_time: float
+    ) -> ProofAttempt:
+        """Try a parameterized proof, then check the remaining goals on the smallest failing instance or on `build`."""
+        general = self.prove_parameterized(build, required, optional) if self.goals else ParameterizedResult()
+        for message in dict.fromkeys(item.message for item in general.unsupported_transactions):
+            self.log(message)
+        proved = {result.name for result in general.goals}
+        unproved = [prop for prop in self.goals if prop.name not in proved]
+        if (unproved or not proved) and general.parameters and not general.unsupported:
+            build = self.find_failing_instance(build, general.parameters, unproved) or build
+        return self.complete_attempt(build, general, required, explore_time)
+
+    def complete_attempt(
+        self, build: ModelBuild, general: ParameterizedResult, required: Sequence[str], explore_time: float
+    ) -> ProofAttempt:
+        """Check on `build` the goals that have no parameterized proof."""
+        by_name = {result.name: result for result in general.goals}
+        unproved = [prop for prop in self.goals if prop.name not in by_name]
+        verdict = _parameterized_verdict(general, build, self.stopped)
+        if by_name and not unproved:
+            return ProofAttempt(build, general, by_name, general.lemmas, verdict, general.assumptions, InstanceProof())
+        instance = self.prove_instance(build, unproved, explore_time)
+        vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), self.stopped)
+        by_name |= {result.name: result for result in instance.goals}
+        lemmas = tuple({result.name: result for result in (*instance.lemmas, *general.lemmas)}.values())
+        verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
+        if required and isinstance(verdict, Proved):
+            verdict = Inconclusive(ProvedForInstance(str(build.model), tuple(required)))
+        assumptions = general.assumptions | instance.assumptions
+        return ProofAttempt(build, general, by_name, lemmas, verdict, assumptions, instance)
+
+    def diagnose(
+        self, build: ModelBuild, attempt: ProofAttempt, required: Sequence[str], seconds: float, explore_time: float
+    ) -> ProofAttempt:
+        """Add the causes of a failure that the goals' own counterexamples to induction do not explain."""
+        # A lemma that has no parameterized encoding is the cause already, and cannot be assumed.
+        lacks_lemma = any(isinstance(gap, LemmaNotEncodable) for gap in attempt.general.gaps)
+        general = None if lacks_lemma else attempt.general.failed
+        instance = attempt.instance.failed
+        if general is not None and (general.has_failed_lemma or (required and instance is None)):
+            failed, free = general, attempt.general.parameters
+        elif instance is not None and instance.has_failed_lemma:
+            failed, free = instance, ()
+        else:
+            return attempt
+        # The diagnosis asks about single steps, which need not preserve a lemma that is k-inductive.
+        if seconds <= 0 or self.k > 1 or isinstance(attempt.verdict, Violated) or self.stopped():
+            return attempt
+        # Imported lazily because a proof that succeeds does not need it.
+        from quorate.analyses.prove.diagnosis.diagnose import diagnose
+
+        diagnosis = diagnose(failed, build, free, Deadline(seconds, self.stopped, time.process_time), self.log)
+        given = build.model._meta.parameter_values
+        for obligation in diagnosis.obligations:
+            if obligation.finding is not Finding.FALSE or obligation.property not in attempt.goal_results:
+                continue
+            raised = {name: value for name, value in (obligation.parameters or {}).items() if given.get(name) != value}
+            # A violation at other values refutes the claim only if the claim covers them.
+            if raised and raised.keys() <= set(required):
+                larger = self.complete_attempt(build.with_parameters(raised), attempt.general, required, explore_time)
+                if isinstance(larger.verdict, Violated):
+                    return dataclasses.replace(larger, is_enlarged=True)
+        return dataclasses.replace(attempt, diagnosis=diagnosis)
+
+    def find_failure(
+        self, build: ModelBuild, attempt: ProofAttempt, explore_time: float
+    ) -> tuple[ModelBuild, Trace] | None:
+        """Search for a failing step, unless failures are ruled out or a property is already violated."""
+        suspects, has_proofs = attempt.assumptions.failures, attempt.ranking_key[1] > 0
+        if not self.goals or isinstance(attempt.verdict, Violated) or (has_proofs and not suspects):
+            return None
+        free = attempt.general.parameters if attempt.general.goals else ()
+        return find_step_failure(build, free, suspects, self.spaces, self.exploration_seconds(explore_time))
+
+    def exploration_seconds(self, explore_time: float) -> float:
+        """Return the time allowed for exploring states: `explore_time`, or the seconds until the deadline if fewer."""
+        return explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
+
+    def prove_parameterized(
+        self, build: ModelBuild, required: Sequence[str], optional: Sequence[str]
+    ) -> ParameterizedResult:
+        """Prove the goals for all values of the `required` parameters and, if possible, of the `optional` ones too."""
+        result, started = ParameterizedResult(), time.perf_counter()
+        attempts = [tuple(dict.fromkeys([*required, *optional])), *([tuple(required)] if required and optional else [])]
+        # The fixed-size encoding cannot represent unbounded integers.
+        has_unbounded_ints = any(map(has_unbounded_int, build.model._meta.variables.values()))
+        # Reserve half of the time for a proof at the model's parameter values.
+        halfway = None if self.deadline is None else (started + self.deadline) / 2
+        deadline = halfway if required else min(started + OPTIONAL_PROOF_SECONDS, halfway or float("inf"))
+        for parameters in attempts if has_unbounded_ints else filter(None, attempts):
+            result = prove_parameterized(
+                build, self.goals, self.candidates, parameters, query_time=self.query_time,
+                workers=self.workers, stopped=partial(self.should_stop, deadline), report=self.log,
+            )  # fmt: skip
+            if len(result.goals) == len(self.goals):
+                break
+        if result.goals:
+            names = [result.name for result in result.goals]
+            cross_check_proof(build, result.parameters, names, self.spaces, self.deadline)
+        return result
+
+    def find_failing_instance(
+        self, build: ModelBuild, parameters: Sequence[str], goals: Sequence[Property]
+    ) -> ModelBuild | None:
+        """Return the smallest instance in which a search finds a violation of `goals`, or None."""
+        # Vary only named node counts: other parameters may be related (quorum sizes), and Node(2) may mean exactly two.
+        fixed = {*generalizable_parameters(build.model)} - {*node_count_parameters(build.model)}
+        fixed.update(build.model._meta.node_counts())
+        sizes = [name for name in parameters if name not in fixed]
+        if not sizes:
+            return None
+        failure = find_small_violation(
+            build, sizes, [prop.name for prop in goals], self.spaces, self.deadline, is_suspect=True
+        )
+        return None if failure is None else failure[0]
+
+    def infer_lemmas(self, build: ModelBuild, attempt: ProofAttempt, seconds: float) -> LemmaInference | None:
+        """Infer lemmas for goals that lack a (parameterized) proof. Return None if inference cannot help."""
+        proved = {result.name for result in attempt.general.goals}
+        if not attempt.general.parameters or attempt.general.unsupported:
+            proved = {name for name, result in attempt.goal_results.items() if isinstance(result.verdict, Proved)}
+        goals = [prop for prop in self.goals if prop.name not in proved]
+        is_violated = any(isinstance(result.verdict, Violated) for result in attempt.goal_results.values())
+        # Lemmas with `uses` are tuned to each other, and inference cannot stand in for one that is false.
+        tuned = {prop.name for prop in self.candidates if prop.uses is not None}
+        is_broken = any(
+            item.finding is Finding.FALSE and item.property in tuned for item in attempt.diagnosis.obligations
+        )
+        if not goals or is_violated or is_broken or self.stopped():
+            return None
+        # Imported lazily because inference has dependencies that a plain proof does not need.
+        from quorate.analyses.prove.lemmas.inference import LemmaInference
+
+        free = dict.fromkeys([*attempt.general.parameters, *node_count_parameters(build.model)])
+        others = [prop for prop in self.candidates if prop not in goals and prop.kind == "invariant"]
+        time_left = None if self.deadline is None else self.deadline - time.perf_counter()
+        budget = WorkBudget(seconds, Deadline(time_left, self.spaces.interrupted))
+        parameters = () if attempt.general.unsupported else tuple(free)
+        inference = LemmaInference(build, goals, others, parameters, self.spaces, budget, self.log)
+        inference.run()
+        return inference
+
+    def prove_instance(self, build: ModelBuild, goals: Sequence[Property], explore_time: float) -> InstanceProof:
+        """Prove the goals at the model's parameter values."""
+        prover = Prover(build, self.candidates, self.query_time, self.stopped, self.log)
+        system = build.system(self.candidates)
+        targets = [index for index in prover.indices if self.candidates[index] in goals]
+        with open_solver_pool(prover.make_solver, self.workers) as pool:
+            prover.run(pool, targets, self.k)
+            gaps = prover.gaps_of(targets)
+            failed = FailedProof(prover, prover.make_solver, targets, dict(prover.gaps)) if gaps else None
+            has_proofs = bool(prover.proved_properties() & set(targets))
+            no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
+        seconds = self.exploration_seconds(explore_time)
+        others = list(dict.fromkeys([*self.candidates, *build.model._meta.model_lemmas()]))
+        explainer = ProofExplainer(prover, others, self.spaces.reachable(build, seconds) if seconds > 0 else None)
+        results = tuple(prover.result(goal, explainer) for goal in targets)
+        used = {name for result in results if result.proof is not None for name in result.proof.lemmas}
+        used |= no_failure.lemmas
+        all_proved = all(isinstance(result.verdict, Proved) for result in results)
+        # If all goals are proved, report only the lemmas used; otherwise report every lemma that was tried.
+        shown = [goal for goal in prover.indices if self.candidates[goal] not in self.goals]
+        shown = [g for g in shown if self.candidates[g].name in used or (g in prover.base_cases and not all_proved)]
+        lemma_results = tuple(prover.result(goal, explainer) for goal in shown)
+        failures = () if no_failure.failures and self.never_fails(build, explore_time) else no_failure.failures
+        assumptions = ProofAssumptions()
+        if has_proofs:
+            assumptions = ProofAssumptions(proof_bounds(build.model, system), failures, instance_scope(build.model))
+        return InstanceProof(
+            assumptions.annotate_all(results),
+            assumptions.annotate_all(lemma_results),
+            assumptions,
+            gaps,
+            failed=failed,
+            complete_search=_complete_search(results, explainer.reachable),
+        )
+
+    def never_fails(self, build: ModelBuild, explore_time: float) -> bool:
+        """Return True if a search visits all reachable states and no step fails."""
+        if (seconds := self.exploration_seconds(explore_time)) <= 0:
+            return False
+        try:
+            return self.spaces.reachable(build, seconds, MAX_INSTANCE_STATES).never_fails
+        except LoadError:
+            return False
+
+
+def _complete_search(results: Sequence[PropertyResult], reachable: ReachableSet | None) -> CompleteSearch | None:
+    """Return the unproved goals that hold in all reachable states, if the search for a CTI has visited them all."""
+    if reachable is None or not any(result.proof is not None and result.proof.cti is not None for result in results):
+        return None
+    searched = {prop.name for prop in reachable.properties}
+    unproved = [result.name for result in results if isinstance(result.verdict, Inconclusive)]
+    try:
+        if not reachable.never_fails:
+            return None
+        holding = tuple(name for name in unproved if name in searched and reachable.violation_trace(name) is None)
+    except LoadError:
+        return None
+    stats = reachable.search.stats
+    return CompleteSearch(holding, is_bounded=any(stats.cuts) or any(stats.dropped)) if holding else None
+
+
+def _parameterized_verdict(general: ParameterizedResult, build: ModelBuild, stopped: Callable[[], bool]) -> Verdict:
+    """Combine the goals' verdicts. A proof is vacuous if an action is never enabled, unless a parameter disables it."""
+    model = build.model
+    # Raise if a constraint fails in an initial state: that is a model error for parameterized proofs too.
+    next(constrained_initial_states(model), None)
+    verdict = _combine_verdicts(
+        [result.verdict for result in general.goals], _vacuity_reason(model, iter_initial_states(model), stopped)
+    )
+    disabled = {action.name for action in build.system(()).actions if is_disabled_by_constant(model, action)}
+    idle = [name for name in dict.fromkeys(general.dead_actions) if name not in disabled]
+    return Vacuous(ActionsProvedDead(tuple(idle))) if idle and isinstance(verdict, Proved) else verdict
+
+
+def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[], bool]) -> VacuityReason | None:
+    """Return why a proof would be vacuous if no step leaves the initial states. Return None otherwise or on timeout."""
+    idle = dict[str, None]()
+    # A step that changes only history is a stuttering step.
+    ordinary = [name for name in model._meta.variables if not model._declared[name]._is_history]
+    state = None
+    for state in initial:
+        if stopped():
+            return None
+        for step in model._interpreter.transitions(state):
+            if step.state is not None and any(step.state[name] != state[name] for name in ordinary):
+                return None
+            if step.state is not None:
+                idle[step.action] = None
+    if state is None:
+        return NoInitialState()
+    return OnlyStutteringSteps(tuple(idle)) if idle else NoEnabledStep()
+
+
+def _combine_verdicts(verdicts: Sequence[Verdict], vacuity: VacuityReason | None) -> Verdict:
+    """Return the worst verdict. If all are proofs, merge them, or return Vacuous if `vacuity` gives a reason."""
+    if not verdicts:
+        return Vacuous(NoInvariant())
+    lemmas = [name for verdict in verdicts if isinstance(verdict, Proved) for name in verdict.lemmas]
+    combined = worst_verdict(tuple(verdicts))
+    if vacuity is not None and isinstance(combined, Proved):
+        return Vacuous(vacuity)
+    return Proved(tuple(dict.fromkeys(lemmas))) if isinstance(combined, Proved) else combined
