@@ -93,8 +93,8 @@ def searches():
 
 @dataclass
 class Space:
-    """A search result in TLC's terms. `violated` maps each violated property to the number of states in its shortest
-    counterexample, and `reached` names the satisfied `@reachable` properties."""
+    """A search result in TLC's terms. `violated` maps each violated property or assertion to the number of states in
+    its shortest counterexample, and `reached` names the satisfied `@reachable` properties."""
 
     distinct: int = 0
     generated: int = 0
@@ -130,7 +130,11 @@ def search(model, *, to_the_end=True):
         space.depth += 1
         for old in level:
             for step in model.transitions(old):
-                assert step.fault is None, step.fault
+                if step.fault is not None:
+                    assert step.fault.kind == "assert", step.fault
+                    # The counterexample ends in the state before the failing step.
+                    space.violated.setdefault(step.fault.message, space.depth - 1)
+                    continue
                 if step.cut:
                     space.cut += 1
                     continue

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate import check
-from quorate.data.trace import TEMPORAL_KINDS
+from quorate.data.trace import TEMPORAL_KINDS, violation_name
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
@@ -48,7 +48,7 @@ def test_checker_confirms_pinned_verdicts_and_variant_claims(said, model_of, cac
         agrees(result, said.pinned)
     if said.catches:
         assert isinstance(result.verdict, Violated)
-        assert result.verdict.trace.property == model.expected.property
+        assert violation_name(result.verdict.trace) == model.expected.property
         # `make gallery` regenerates this diagram.
         picture = repository / "docs/gallery" / f"{said.name.replace(':', '-')}.svg"
         assert picture.read_text(encoding="utf-8") == sequence_to_svg(build_diagram(result.verdict.trace))
@@ -61,7 +61,7 @@ def agrees(result, expected):
     """Assert that a result matches a pinned verdict."""
     assert result.verdict.name == expected["verdict"]
     if isinstance(result.verdict, Violated):
-        assert result.verdict.trace.property == expected["property"]
+        assert violation_name(result.verdict.trace) == expected["property"]
         if "steps" in expected:
             assert len(result.verdict.trace.steps) == expected["steps"] + 1
     if not isinstance(result.verdict, Violated) or result.verdict.trace.kind in TEMPORAL_KINDS:

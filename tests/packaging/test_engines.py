@@ -19,7 +19,7 @@ def broken():
             continue
         for variant in find_variants(model):
             kinds = {prop.name: prop.kind for prop in variant.model_properties()}
-            if kinds[variant.expected.property] == "invariant":
+            if kinds.get(variant.expected.property) == "invariant":
                 yield pytest.param(variant, id=f"{name}:{variant.__name__}")
                 break
 

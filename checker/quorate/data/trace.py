@@ -216,6 +216,15 @@ class Trace(Renderable, Sequence["Step"]):
         load_renderer().save(self, Path(path))
 
 
+def violation_name(trace: Trace) -> str:
+    """Return the name by which a variant or a suite expects a counterexample: the violated property, the first line of
+    a failed assertion's message, or else the kind of the trace."""
+    fault = trace.fault
+    if fault is not None and fault.kind == "assert" and fault.message != AssertionError.__name__:
+        return fault.message.partition("\n")[0]
+    return trace.property or trace.kind
+
+
 @dataclass(frozen=True)
 class Step:
     """A step of a trace and its resulting state, as Python values. Step 0 is the initial state."""

@@ -242,7 +242,7 @@ def violates(
 ) -> ExpectedViolation:
     """Declare the violation expected of a broken variant: `expected = violates(agreement, found_at=…, hidden_at=…)`.
 
-    `property` is a property or its name. `found_at` gives parameter values that expose the bug, if the defaults do not.
-    `hidden_at` optionally gives parameter values at which the bug causes no violation.
+    `property` is a property, its name, or the message of an `assert`. `found_at` gives parameter values that expose
+    the bug, if the defaults do not. `hidden_at` optionally gives parameter values at which the bug causes no violation.
     """
     return ExpectedViolation(property, found_at or {}, hidden_at)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from quorate.data.errors import Exit, did_you_mean
 from quorate.data.results import CheckResult, ProofResult, PropertyResult
-from quorate.data.trace import TEMPORAL_KINDS, Trace
+from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
 from quorate.language.properties.base import violates
 from quorate_reports.commands.suite.config import SuiteEntry
@@ -123,7 +123,7 @@ def outcome_exit_code(outcome: EntryOutcome) -> Exit:
     if outcome.is_as_expected:
         return Exit.HOLDS
     entry, trace = outcome.entry, outcome.counterexample
-    wrong_property = trace is not None and entry.violates not in (None, trace.property or trace.kind)
+    wrong_property = trace is not None and not _violates_as_expected(entry, trace, outcome.properties)
     is_unexpected = outcome.problems and (outcome.verdict != entry.verdict or wrong_property)
     return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
 
@@ -178,6 +178,14 @@ def _coverage_warnings(result: CheckResult) -> dict[str, str]:
     return {condition: ", ".join(sorted(warnings)) for condition, warnings in sorted(by_condition.items())}
 
 
+def _violates_as_expected(entry: SuiteEntry, trace: Trace, results: Iterable[PropertyResult]) -> bool:
+    """Return True if the entry names no property, or one that the counterexample or the `results` show violated."""
+    # Several temporal properties can fail at once, and a per-node property has several instances.
+    violated = [item.name for item in results if isinstance(item.verdict, Violated)]
+    names = [violation_name(trace), trace.property or trace.kind, *violated]
+    return entry.violates is None or any(map(violates(entry.violates).matches, names))
+
+
 def _unmet_expectations(
     entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None
 ) -> tuple[str, ...]:
@@ -185,7 +193,7 @@ def _unmet_expectations(
     problems = []
     name = result.verdict.name
     trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
-    violated = None if trace is None else trace.property or trace.kind
+    violated = None if trace is None else violation_name(trace)
     summary = f"{name}: {violated}" if violated else name
     if entry.verdict is None:
         if exit_code(result.verdict) != Exit.HOLDS:
@@ -197,11 +205,8 @@ def _unmet_expectations(
         names = [item.name for item in result.properties if item.verdict == result.verdict]
         needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
         problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
-    # Several temporal properties can fail at once, and a per-node property has several instances.
-    violated_names = [item.name for item in result.properties if isinstance(item.verdict, Violated)]
-    is_expected = violates(entry.violates or "").matches
-    if entry.violates is not None and violated is not None and not any(map(is_expected, [violated, *violated_names])):
-        hint = did_you_mean(entry.violates, [violated, *(item.name for item in result.properties)])
+    if entry.violates is not None and trace is not None and not _violates_as_expected(entry, trace, result.properties):
+        hint = did_you_mean(entry.violates, [violation_name(trace), *(item.name for item in result.properties)])
         problems.append(f"expected a violation of {entry.violates}, but found {violated}{f'; {hint}' if hint else ''}")
     if problems and counts is not None and counts.stopped_early:
         return tuple(problems)

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TypeAlias
 
 from quorate.data.results import PropertyResult
-from quorate.data.trace import Trace
+from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, Vacuous
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.summary import SummaryRow
@@ -62,7 +62,7 @@ def write_results(page: TextPage, outcomes: Sequence[EntryOutcome]) -> None:
 def write_variants(page: TextPage, variants: Sequence[tuple[str, Trace, Path | None]]) -> None:
     """Write a row for each expected violation, given its label, its counterexample and the saved diagram."""
     rows: list[TableRow] = [
-        [printable(label), printable(trace.property or trace.kind), _format_trace_length(trace), str(diagram or "")]
+        [printable(label), printable(violation_name(trace)), _format_trace_length(trace), str(diagram or "")]
         for label, trace, diagram in variants
     ]
     _write_table(page, ["broken variant", "violates", "steps", "diagram"], [((), rows)], right_aligned={2})
