@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model, split_spec
 from quorate_reports.commands.suite.config import SUITE_FILENAME
-from quorate_reports.commands.suite.config_schema import PIN_KEYS
+from quorate_reports.commands.suite.config_schema import PIN_KEYS, SAMPLED
 from quorate_reports.commands.suite.shipped import shipped_suite_file
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ MODELS_PKG, LIBRARY_PKG = "quorate_models", "quorate_invariants"
 DROPPED_KEYS = (*PIN_KEYS, "verdict", "source", "size")
 """Suite keys specific to the shipped model. A copy accepts any passing verdict, and its baseline holds the counts."""
 GITIGNORE = "quorate-out/\n__pycache__/\n"
-PASSING_VERDICTS = (None, "holds", "holds within bounds", "proved")
+PASSING_VERDICTS = (None, "holds", "holds within bounds", "proved", SAMPLED)
 SUITE_HEADER = """\
 # The checks that `quorate test` runs. Their last accepted results are in quorate.lock;
 # `quorate test --update` accepts a change."""
@@ -74,7 +74,7 @@ def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
 
 
 def _suits_a_copy(check: Mapping[str, object]) -> bool:
-    """Return True for a passing search or proof that runs by default."""
+    """Return True for a passing search, proof or simulation that runs by default."""
     return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big"
 
 

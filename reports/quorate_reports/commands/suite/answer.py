@@ -112,6 +112,9 @@ def _classify(outcomes: Sequence[EntryOutcome], has_stale_checks: bool) -> tuple
         return AnswerKind.VERIFIED, "every verdict is as expected, but the behavior changed"
     if has_stale_checks:
         return AnswerKind.VERIFIED, "every verdict is as expected, but the suite lacks checks that the baseline has"
+    passed = [outcome for outcome in outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]
+    if passed and all(outcome.is_sampled for outcome in passed):
+        return AnswerKind.VERIFIED, "every verdict is as expected, but the behavior was only sampled"
     return AnswerKind.VERIFIED, "every verdict is as expected"
 
 

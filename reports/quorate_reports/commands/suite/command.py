@@ -294,10 +294,10 @@ def _run_name(suites: Sequence[Suite]) -> str:
 
 
 class BaselineRecording(TestCommand):
-    """A run that only records a baseline. It omits the proofs, because a baseline has no record of them."""
+    """A run that only records a baseline. It omits proofs and simulations, of which a baseline has no record."""
 
     def _is_selected(self, entry: SuiteEntry) -> bool:
-        return entry.engine != "prove" and super()._is_selected(entry)
+        return entry.engine not in ("prove", "simulate") and super()._is_selected(entry)
 
 
 def _entry_key(entry: SuiteEntry) -> tuple[Path, str]:

@@ -25,6 +25,7 @@ from quorate_reports.commands.suite.config_schema import (
     parse_value,
     reject_conflicts_with_reduce,
     reject_ignored_keys,
+    validate_simulation,
 )
 from quorate_reports.commands.suite.notes import NOTE_KEYS, SuiteNotes, parse_notes
 
@@ -32,6 +33,20 @@ SUITE_FILENAME = "quorate.toml"
 TOP_LEVEL_KEYS = ("check", "include", "highlight", *NOTE_KEYS)
 TRACES_FOLDER = "traces"
 """The folder next to a suite file whose saved traces are replayed as regression tests."""
+DEFAULT_WALK_STEPS = 100
+
+
+@dataclass(frozen=True)
+class Sampling:
+    """The random walks of a simulation: their number, the maximum steps of each, and their seed."""
+
+    walks: int
+    depth: int
+    seed: int
+
+    @property
+    def options(self) -> list[str]:
+        return ["--walks", str(self.walks), "--depth", str(self.depth), "--seed", str(self.seed)]
 
 
 @dataclass(frozen=True)
@@ -49,8 +64,9 @@ class SuiteEntry:
     model: str
     parameters: Mapping[str, str] = field(default_factory=dict)
     properties: tuple[str, ...] = ()
-    engine: Literal["check", "prove", "sequence", "replay"] = "check"
+    engine: Literal["check", "prove", "simulate", "sequence", "replay"] = "check"
     sequence: str = ""
+    sampling: Sampling | None = None
     faults: FaultBudgets | None = None
     deadlock: bool = False
     reduce: bool = False
@@ -78,13 +94,13 @@ class SuiteEntry:
         """
         if self.engine == "sequence":
             return f"{self.verdict} in {self._command_line([], self.model, 'posix')}: {self.sequence}{self.name_suffix}"
-        return self._command_line(["prove"] if self.engine == "prove" else [], self.model, "posix") + self.name_suffix
+        prefix: list[str] = [self.engine] if self.engine in ("prove", "simulate") else []
+        return self._command_line(prefix, self.model, "posix") + self.name_suffix
 
     @property
     def command(self) -> str:
-        command = self._command_line(
-            ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._relative_spec
-        )
+        subcommand = {"sequence": "check", "replay": "show"}.get(self.engine, self.engine)
+        command = self._command_line(["quorate", subcommand], self._relative_spec)
         command += "".join(f" -p {shell.quote(assignment)}" for assignment in self.pinned)
         command += self.limit_options
         if self.engine == "prove" and not self.infers_lemmas:
@@ -118,6 +134,7 @@ class SuiteEntry:
         args += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
         args += [part for name in self.properties for part in ("--only", name)]
         args += [flag for flag, is_set in (("--deadlock", self.deadlock), ("--reduce", self.reduce)) if is_set]
+        args += [] if self.sampling is None else self.sampling.options
         return shell.join_command(args, syntax)
 
     @property
@@ -299,12 +316,19 @@ def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> Suite
     mode = modes[0] if is_sequence else settings.get("engine", "check")
     reject_ignored_keys(settings, mode, location)
     reject_conflicts_with_reduce(settings, location)
+    validate_simulation(settings, location)
+    sampling = None
+    if mode == "simulate":
+        # A walk is meant to end at this depth, so it is not one of the limits that make a check inconclusive.
+        depth = settings.pop("max_depth", DEFAULT_WALK_STEPS)
+        sampling = Sampling(settings["walks"], depth, settings.get("seed", 0))
     return SuiteEntry(
         model=settings["model"],
         parameters=settings.get("parameters", {}),
         properties=settings.get("properties", ()),
         engine="sequence" if is_sequence else settings.get("engine", "check"),
         sequence=settings[mode] if is_sequence else "",
+        sampling=sampling,
         faults=settings.get("faults"),
         deadlock=settings.get("deadlock", False),
         reduce=settings.get("reduce", False),

@@ -10,7 +10,13 @@ from quorate.data.lenient_parsing import normalize_name
 from quorate_reports.cli.faults import FaultBudgets, parse_faults
 from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
 
-VERDICTS = ("holds", "holds within bounds", "proved", "violated", "vacuous", "inconclusive")
+SAMPLED = "sampled"
+"""The verdict of a simulation that took all its walks without a violation."""
+VERDICTS = ("holds", "holds within bounds", "proved", SAMPLED, "violated", "vacuous", "inconclusive")
+SIMULATION_VERDICTS = (SAMPLED, "violated", "vacuous")
+SIMULATION_KEYS = ("walks", "seed")
+MAX_SEED, MAX_WALK_STEPS = 999_999_999, 1_000_000
+"""The limits of `quorate simulate`, which must be able to reproduce a check."""
 SIZES = ("tiny", "small", "medium", "big")
 PIN_KEYS = ("distinct", "generated", "depth", "terminal", "cut", "steps")
 """The counts for which a check can require an exact value. `steps` is the length of the counterexample."""
@@ -36,7 +42,7 @@ def reject_ignored_keys(settings: Mapping[str, Any], mode: str, location: str) -
     Ignoring the key silently would let the user believe that it is checked.
     """
     for key in settings:
-        if key in IGNORED_KEYS.get(mode, ()):
+        if key in IGNORED_KEYS.get(mode, ()) or (key in SIMULATION_KEYS and mode != "simulate"):
             raise UsageError(f"{location}: {key} has no effect with {mode}", hint=f"remove {key}")
         if key in VIOLATION_KEYS and settings.get("verdict") != "violated":
             raise UsageError(
@@ -50,6 +56,23 @@ def reject_conflicts_with_reduce(settings: Mapping[str, Any], location: str) -> 
         if key != "steps" and settings.get(key, False) is not False:
             message = f"{location}: {key} cannot be combined with reduce, which does not preserve it"
             raise UsageError(message, hint=f"remove {key} or reduce")
+
+
+def validate_simulation(settings: Mapping[str, Any], location: str) -> None:
+    """Raise UsageError for a simulation that is not repeatable, or a verdict that the check's engine cannot give."""
+    verdict = settings.get("verdict")
+    if settings.get("engine") != "simulate":
+        if verdict == SAMPLED:
+            raise UsageError(f"{location}: only a simulation can be {SAMPLED}", hint='add engine = "simulate"')
+        return
+    if verdict not in (None, *SIMULATION_VERDICTS):
+        hint = f"use one of {', '.join(SIMULATION_VERDICTS)}"
+        raise UsageError(f"{location}: a simulation cannot have the verdict {verdict!r}", hint=hint)
+    if "walks" not in settings:
+        raise UsageError(f"{location}: a simulation needs a number of walks", hint="add walks = 10_000")
+    for key, maximum in (("seed", MAX_SEED), ("max_depth", MAX_WALK_STEPS)):
+        if settings.get(key, 0) > maximum:
+            raise UsageError(f"{location}: {key} is too large", hint=f"use at most {maximum:_}")
 
 
 def format_parameter(value: Any) -> str:
@@ -119,7 +142,7 @@ PARSERS: Mapping[str, ValueParser] = {
     "model": _parse_string,
     "parameters": _parse_parameters,
     "properties": _parse_names,
-    "engine": _choice_parser(("check", "prove")),
+    "engine": _choice_parser(("check", "prove", "simulate")),
     "faults": _parse_fault_budgets,
     "deadlock": _parse_bool,
     "reduce": _parse_bool,
@@ -129,11 +152,14 @@ PARSERS: Mapping[str, ValueParser] = {
     "source": _parse_string,
     "allow": _parse_steps,
     "forbid": _parse_steps,
+    "walks": _limit_parser(parse_count),
+    "seed": _parse_nonnegative_int,
     **dict.fromkeys(PIN_KEYS, _parse_nonnegative_int),
     **{name: _limit_parser(parse) for name, parse in LIMITS.items()},
 }
 IGNORED_KEYS = {
     "prove": ("deadlock", "reduce", "max_states", "max_depth", "max_memory", *PIN_KEYS),
+    "simulate": ("reduce", "max_states", "max_memory", *PIN_KEYS),
     "allow": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
     "forbid": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
 }
@@ -145,6 +171,6 @@ HINTS = {
     "deadlock": "write true or false",
     "reduce": "write true or false",
     "properties": 'write ["agreement"]',
-    **dict.fromkeys(LIMITS, "write a number, or a string as on the command line"),
-    **dict.fromkeys(PIN_KEYS, "write a non-negative integer"),
+    **dict.fromkeys((*LIMITS, "walks"), "write a number, or a string as on the command line"),
+    **dict.fromkeys((*PIN_KEYS, "seed"), "write a non-negative integer"),
 }

@@ -12,6 +12,7 @@ from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
 from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.config_schema import SAMPLED
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.console import BAD, GOOD, WARN
@@ -24,9 +25,10 @@ class Strength(IntEnum):
     """The weight of a result in the summary. A violation outweighs everything else."""
 
     NONE = 0
-    SEARCHED = 1
-    PROVED = 2
-    VIOLATED = 3
+    SAMPLED = 1
+    SEARCHED = 2
+    PROVED = 3
+    VIOLATED = 4
 
 
 @dataclass(frozen=True)
@@ -51,6 +53,8 @@ class CheckedProperty:
                 return Strength.PROVED
             case Holds() | HoldsWithinBounds() if self.result.cannot_fail is None:
                 return Strength.SEARCHED
+            case Inconclusive() if self.outcome.is_sampled and self.result.kind != "reachable":
+                return Strength.SAMPLED
             case _:
                 return Strength.NONE
 
@@ -83,14 +87,14 @@ class PropertyEvidence:
 
     @property
     def is_settled(self) -> bool:
-        """True if the property holds, and no check left it open."""
-        return self.strength in (Strength.SEARCHED, Strength.PROVED) and not self._open_searches and not self._is_lost
+        """True if the property passed a check, and no check left it open."""
+        return Strength.NONE < self.strength < Strength.VIOLATED and not self._open_searches and not self._is_lost
 
     @property
     def style(self) -> str:
         if self.strength is Strength.VIOLATED:
             return BAD
-        return GOOD if self.is_settled else WARN
+        return GOOD if self.is_settled and self.strength is not Strength.SAMPLED else WARN
 
     @property
     def assumptions(self) -> list[str]:
@@ -113,6 +117,9 @@ class PropertyEvidence:
             parts.append("not proved")
         if searches:
             parts.append(_describe_searches(searches, has_proof=any(proof.scope.free for proof in proofs)))
+        if samples := [finding.model for finding in self._with_strength(Strength.SAMPLED)]:
+            scope = _describe_nodes(samples) if proofs else ""
+            parts.append(f"{SAMPLED} {scope or _describe_instances(samples)}".rstrip())
         if self._open_searches:
             parts.append(f"inconclusive in {pluralize(self._open_searches, 'search', 'searches')}")
         return "; ".join(parts) or _describe_no_evidence(self.findings)

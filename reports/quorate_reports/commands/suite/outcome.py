@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from quorate.data.errors import Exit, did_you_mean
-from quorate.data.results import CheckResult, ProofResult, PropertyResult
+from quorate.data.results import CheckResult, ProofResult, PropertyResult, Walks
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
 from quorate.language.properties.base import violates
 from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.config_schema import SAMPLED
 from quorate_reports.commands.suite.model_facts import ModelFacts
 from quorate_reports.text.step_labels import action_labels
 
@@ -65,7 +66,7 @@ class EntryOutcome:
     is None unless the entry ran a plain check without an `error`. `upgrade_note` names the corrections of Quorate that
     may explain the differences. `proof` is the whole result of a proof. A proof `is_skipped` if a search has already
     found a violation in its model. `check_to_add` is the `[[check]]` table of a search that the suite lacks. A
-    `warning` qualifies a passing result.
+    `warning` qualifies a passing result. `walks` has the statistics of a simulation.
     """
 
     entry: SuiteEntry
@@ -86,6 +87,7 @@ class EntryOutcome:
     check_to_add: str | None = None
     warning: str | None = None
     changes: BaselineChanges = BaselineChanges()
+    walks: Walks | None = None
 
     @property
     def is_as_expected(self) -> bool:
@@ -101,6 +103,11 @@ class EntryOutcome:
     @property
     def has_run(self) -> bool:
         return not self.is_interrupted and not self.is_skipped
+
+    @property
+    def is_sampled(self) -> bool:
+        """True if a simulation took all its walks without a violation."""
+        return self.verdict == SAMPLED
 
     @property
     def is_unexpected_violation(self) -> bool:

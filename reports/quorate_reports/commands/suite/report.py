@@ -98,24 +98,28 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
 
 
 def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
-    counts = outcome.counts
+    counts, walks, trace = outcome.counts, outcome.walks, outcome.counterexample
+    violated = None if counts is None else counts.property
+    if walks is not None and trace is not None:
+        violated = trace.property or trace.kind
     return {
         "name": outcome.entry.name,
         "model": outcome.entry.model,
         "parameters": dict(outcome.entry.parameters),
         "expected": outcome.entry.verdict,
         "verdict": outcome.verdict,
-        "property": None if counts is None else counts.property,
+        "property": violated,
         "exit_code": int(outcome_exit_code(outcome)),
         "seconds": outcome.seconds,
         "states": None if counts is None else {name: getattr(counts, name) for name in COUNT_FIELDS},
+        "walks": None if walks is None else {"seed": walks.seed, "count": walks.count, "longest": walks.longest},
         "digest": None if counts is None else counts.digest or None,
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "upgrade_note": outcome.upgrade_note,
         "warning": outcome.warning,
         "error": outcome.error,
-        "trace": None if outcome.counterexample is None else trace_to_data(outcome.counterexample),
+        "trace": None if trace is None else trace_to_data(trace),
     }
 
 
@@ -196,6 +200,8 @@ def count_checks(report: SuiteReport) -> str:
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
     if changed := sum(bool(outcome.differences) and not outcome.problems for outcome in finished):
         parts.append(f"{changed} different from the baseline")
+    if sampled := sum(outcome.is_sampled for outcome in finished):
+        parts.append(f"{sampled} only sampled")
     if skipped := sum(outcome.is_skipped for outcome in report.outcomes):
         parts.append(f"{pluralize(skipped, 'proof')} skipped")
     if report.stale:

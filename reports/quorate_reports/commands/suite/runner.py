@@ -1,4 +1,4 @@
-"""Execution of one check of a suite: a search, a proof, a scenario or the replay of a saved trace."""
+"""Execution of one check of a suite: a search, a proof, a simulation, a scenario or the replay of a saved trace."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from quorate_reports.commands.suite.config_schema import format_parameter
 from quorate_reports.commands.suite.model_facts import describe_model
 from quorate_reports.commands.suite.outcome import EntryOutcome, baseline_counts, build_outcome
 from quorate_reports.commands.suite.proofs import run_proof
+from quorate_reports.commands.suite.simulations import run_simulation
 
 
 def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
@@ -82,6 +83,8 @@ def run_entry(
                 outcome = _run_check(entry, model(**point), interrupted, limits, on_progress)
             case "prove":
                 outcome = run_proof(entry, model(**point), unbounded, interrupted, solvers)
+            case "simulate":
+                outcome = run_simulation(entry, model(**point), interrupted, threads)
             case _:
                 outcome = _run_sequence(entry, model(**point), interrupted, limits, on_progress)
     except QuorateError as error:

@@ -114,6 +114,7 @@ def _not_checked(outcomes: Sequence[EntryOutcome]) -> list[str]:
     results = [item for outcome in outcomes for item in outcome.properties]
     has_liveness = any(item.kind in LIVENESS_KINDS for item in results)
     has_passed = any(isinstance(item.verdict, Holds | HoldsWithinBounds | Proved) for item in results)
+    has_passed = has_passed or any(outcome.is_sampled for outcome in outcomes)
     topics = ["progress"] if has_passed and not has_liveness else []
     topics += [topic for outcome in outcomes for topic in outcome.entry.notes.not_checked]
     return list(dict.fromkeys(topics))

@@ -8,7 +8,8 @@ from typing import TypeAlias
 
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace, violation_name
-from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, Vacuous
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous
+from quorate_reports.commands.suite.config_schema import SAMPLED
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.summary import SummaryRow
 from quorate_reports.text.columns import text_width
@@ -26,6 +27,7 @@ MAX_ALIGNED_VERDICT = 70
 LEGEND = {
     BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
     VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
+    SAMPLED: "sampled: no violation on the random walks of that configuration; other executions were not checked",
 }
 
 
@@ -89,9 +91,9 @@ def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> 
     folded: dict[Segment, list[PropertyResult]] = {}
     for item in outcome.properties:
         if not highlight or item.name in highlight or verdict_style(item.verdict) == BAD:
-            yield printable(item.name), _verdict_cell(item), _proof_cell(item, outcome, outcomes)
+            yield printable(item.name), _verdict_cell(item, outcome), _proof_cell(item, outcome, outcomes)
         else:
-            folded.setdefault(_verdict_cell(item), []).append(item)
+            folded.setdefault(_verdict_cell(item, outcome), []).append(item)
     for verdict, items in folded.items():
         if len(items) == 1:
             yield printable(items[0].name), verdict, _proof_cell(items[0], outcome, outcomes)
@@ -101,7 +103,7 @@ def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> 
             yield f"{len(items)} {kind}", verdict, ""
 
 
-def _verdict_cell(item: PropertyResult) -> Segment:
+def _verdict_cell(item: PropertyResult, outcome: EntryOutcome) -> Segment:
     verdict, style = item.verdict, verdict_style(item.verdict)
     if item.cannot_fail is not None:
         return VACUOUS_LABEL, DIM
@@ -111,6 +113,8 @@ def _verdict_cell(item: PropertyResult) -> Segment:
         return "reached", style
     if item.kind == "reachable" and isinstance(verdict, Vacuous):
         return "not reached", WARN
+    if outcome.is_sampled and isinstance(verdict, Inconclusive):
+        return ("not reached" if item.kind == "reachable" else SAMPLED), WARN
     return (BOUNDED_LABEL if isinstance(verdict, HoldsWithinBounds) else verdict.name), style
 
 
