@@ -57,11 +57,14 @@ class Kernel:
         code: Code = self._auxiliary[key] if key in self._auxiliary else self._auxiliary.setdefault(key, build())
         return code
 
+    @property
+    def optimize_seconds(self) -> float:
+        """An estimate of the CPU time that `optimize` takes."""
+        return len(self.code.object_code) / OPTIMIZER_BYTES_PER_SECOND if self.code.quick else 0.0
+
     def can_optimize_within(self, seconds: float | None) -> bool:
         """Estimate whether `optimize`, which cannot be interrupted, would end within `seconds` (None: no limit)."""
-        return (
-            seconds is None or not self.code.quick or len(self.code.object_code) <= seconds * OPTIMIZER_BYTES_PER_SECOND
-        )
+        return seconds is None or not self.code.quick or self.optimize_seconds <= seconds
 
     def optimize(self) -> None:
         """Replace unoptimized code with equivalent optimized code. Other threads may keep running the old code."""

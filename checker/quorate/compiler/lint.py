@@ -115,7 +115,7 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about variables that are never written or never read."""
     writes = write_set(tuple(action.body for action in system.actions))
     reads = read_set((system.actions, system.properties, system.temporal, system.constraints))
-    if not model._keeps_history:
+    if not model._keeps_history and len(reads) < len(model._meta.variables):
         # A history update also counts as a use. History variables shift the indices.
         full = compile_model(with_history(model), ())
         names = {full.variables[index][0] for index in read_set(full.actions)}

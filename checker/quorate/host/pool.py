@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import sys
 from collections import deque
 from collections.abc import Callable, Generator, Sequence
@@ -42,7 +43,7 @@ def run_jobs(
         idle = []
         for _ in range(min(workers, len(jobs))):
             # A forked worker would inherit the redirected output and the locks of a live progress display.
-            process, pipe = start_child(_worker_loop, work, may_fork=False)
+            process, pipe = start_child(_worker_loop, work, gc.get_threshold(), may_fork=False)
             stack.callback(stop_child, process, pipe)
             idle.append(pipe)
         while waiting or running:
@@ -83,8 +84,10 @@ def _receive(pipe: Connection, job: Any) -> tuple[bool, Any]:
     return is_result, value
 
 
-def _worker_loop(work: Callable[..., Any], pipe: Connection) -> None:
+def _worker_loop(work: Callable[..., Any], gc_threshold: tuple[int, int, int], pipe: Connection) -> None:
     """Run jobs from the pipe until the parent sends None, the only message that it may send during a job."""
+    # A spawned process does not inherit this setting, and the default collects far too often for the compiler.
+    gc.set_threshold(*gc_threshold)
     while (job := pipe.recv()) is not None:
         result = work(job, lambda: is_readable(pipe), lambda progress: _send(pipe, (False, progress)))
         # Flush now, because the worker is killed when the pool closes.

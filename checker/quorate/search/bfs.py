@@ -401,7 +401,7 @@ class BreadthFirstSearch:
             self.last_report = now
             self.on_progress(self.progress(now - self.start_time))
         time_left = self.limits.time_left(now - self.start_time)
-        if self.kernel.code.quick and self._is_long_running() and self.kernel.can_optimize_within(time_left):
+        if self._should_optimize() and self.kernel.can_optimize_within(time_left):
             self._optimize_kernel()
 
     def _check_limits_within_block(self) -> None:
@@ -424,6 +424,12 @@ class BreadthFirstSearch:
 
     def _is_long_running(self) -> bool:
         return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
+
+    def _should_optimize(self) -> bool:
+        """Return True once unoptimized code has run for as long as optimizing it would take. Whenever the search ends,
+        it has then cost at most about twice as much as with the better choice."""
+        seconds = time.process_time() - self.start_cpu_time
+        return self.kernel.code.quick and seconds >= max(LONG_SEARCH_SECONDS, self.kernel.optimize_seconds)
 
     def _optimize_kernel(self) -> None:
         start = time.perf_counter()

@@ -107,7 +107,8 @@ class Switching:
     def found(self, model, options, threads=1, *, long=float("inf")):
         """The result when a search is `long` after so much time."""
         self.now = 0
-        self.monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", long)
+        self.monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", 0.0)
+        self.monkeypatch.setattr(Kernel, "optimize_seconds", long)
         result = found(model, options, threads)
         assert self.kernel.code.quick == (long == float("inf"))
         return result
@@ -146,6 +147,7 @@ def test_compile_time_does_not_count_toward_max_time(searched, tmp_path, monkeyp
     clock = SimpleNamespace(perf_counter=lambda: seconds[0], process_time=time.process_time)
     monkeypatch.setattr(bfs, "time", clock)
     monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", 0.0)
+    monkeypatch.setattr(Kernel, "optimize_seconds", 0.0)
     optimise = Kernel.optimize
 
     def slowly(kernel):

@@ -82,7 +82,7 @@ class RandomWalkSearch(BreadthFirstSearch):
                 self.last_report = now
                 self.on_walks(self.walk_statistics(now - self.start_time))
             is_last = results.failure is not None or self.totals.walks == self.max_walks or self._should_stop()
-            if self.kernel.code.quick and self._is_long_running() and not is_last:
+            if self._should_optimize() and not is_last:
                 self._optimize_kernel()
         totals = self.totals
         tally.enabled, tally.generated = list(totals.counts[::2]), list(totals.counts[1::2])
