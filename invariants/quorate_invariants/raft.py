@@ -17,7 +17,8 @@ from quorate import invariant, milestone, reachable, step_invariant
 def election_safety(m: Any) -> bool:
     """No two servers are leader in the same term (figure 3, Election Safety; section 5.2).
 
-    No history of leaders is needed, because a leader steps down only after seeing a higher term.
+    This is weaker than the paper's property: it forbids simultaneous leaders, but not successive ones. The lemma
+    `leaders_are_winners` and the model `raft:ElectionRecord` state the full form.
     """
     return not any(
         i != j and m.role[i] == m.Role.LEADER and m.role[j] == m.Role.LEADER and m.term[i] == m.term[j]

@@ -88,6 +88,13 @@ RAFT_EDITS = [
         "one_vote_per_term",
     ),
     Edit(
+        "a restart keeps the vote for oneself",
+        ELECTIONS,
+        "        self.lose_memory(i)",
+        "        self.lose_memory(i)\n        if self.voted_for[i] == i:\n            self.voted_for[i] = None",
+        "one_winner_per_term",
+    ),
+    Edit(
         "a restart keeps the log",
         REPLICATION,
         "self.commit_index[i] = 0",

@@ -3,7 +3,8 @@
 Read the layers in this order: `elections`, `replication`, `state_machine`, `messages`. The last defines the model
 `raft`, and `bugs` has bugs from real implementations. `history` has the history variables of the proof. `disk`,
 `membership` and `reads` extend the same layers, each with its own broken variants. `prevote`, `progress` and the model
-`raft-liveness` check liveness. `figure2` adds invariants for the individual rules of the paper's figure 2.
+`raft-liveness` check liveness. `figure2` adds invariants for the individual rules of the paper's figure 2, and
+`election_record` checks Election Safety over the whole execution.
 """
 
 from quorate_models.raft.bugs import (
@@ -22,6 +23,7 @@ from quorate_models.raft.bugs import (
     VotesWithoutComparingLogs,
 )
 from quorate_models.raft.disk import CountsItselfTooSoon, Disks
+from quorate_models.raft.election_record import ElectionRecord, ForgetsOwnVote
 from quorate_models.raft.figure2 import Figure2
 from quorate_models.raft.membership import ChangesBeforeItCommits, Membership
 from quorate_models.raft.messages import Raft
@@ -39,8 +41,10 @@ __all__ = [
     "CountsItselfTooSoon",
     "Disks",
     "DoubleVote",
+    "ElectionRecord",
     "Figure2",
     "ForgetsItsVote",
+    "ForgetsOwnVote",
     "HalfElects",
     "MatchGoesBack",
     "Membership",

@@ -36,6 +36,7 @@ def test_copy_of_raft_has_the_proof_with_its_lemmas_and_history():
     suite = tomllib.loads(files["quorate.toml"])
     assert [check["parameters"]["servers"] for check in suite["check"] if check.get("engine") == "prove"] == ["any"]
     assert "progress" in suite["not_checked"]
+    assert ["one_winner_per_term"] in [check.get("properties") for check in suite["check"]]
     assert {"raft/history.py", "invariants/raft_safety_lemmas.py"} <= files.keys()
 
 
