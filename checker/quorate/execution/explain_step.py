@@ -22,6 +22,7 @@ from quorate.execution.step_patterns import parse_step_patterns, resolve_step
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.display_hints import recorded_step_title
 from quorate.language.generated_steps import client_positions, step_label, step_labels, transaction_of
+from quorate.language.late_messages import DeliveryPending, guard_span
 from quorate.language.model import Model, as_model_instance, iter_initial_states
 from quorate.language.parsing.steps import ParsedCall
 from quorate.language.processes.declarations import Process
@@ -53,10 +54,10 @@ def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], bef
     shown = tuple((name, show_value(value)) for name, value in arguments.items())
     working = model._interpreter.begin_step(before, arguments)
     try:
-        action.body(working, **arguments)
+        model._interpreter.run_body(action, working, arguments)
     except (StepDisabled, StepPruned) as stop:
         reason = _explain_guard(stop)
-        return Attempt(action.name, shown, blocked=reason, span=exception_span(stop), cut=isinstance(stop, StepPruned))
+        return Attempt(action.name, shown, blocked=reason, span=guard_span(stop), cut=isinstance(stop, StepPruned))
     except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
         fault = explain_error(error, action.name, model._interpreter.arguments_data(action, arguments))
         fault = with_hint(dataclasses.replace(fault, title=recorded_step_title(working)), model)
@@ -175,6 +176,8 @@ def _end_pos(node: Any) -> tuple[int, int]:
 
 def _explain_guard(stop: BaseException) -> Reason:
     """Explain the false condition of the `require` or `within` that raised `stop`."""
+    if isinstance(stop, DeliveryPending):
+        return Reason(f"len(self.{stop.bound.network}) <= {stop.bound.limit}", "late= requires a delivery first")
     for frame, span in _model_frames(stop):
         node = _node_at(span, ast.Call)
         if isinstance(node, ast.Call) and node.args:

@@ -14,9 +14,9 @@ from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declarations import Declaration, resolve_constant
 from quorate.language.display_hints import recorded_step_title, recorded_title_parts
+from quorate.language.late_messages import guard_span
 from quorate.language.reserved_names import error_at
 from quorate.language.runtime_errors import fault_from_exception
-from quorate.language.source.locations import exception_span
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import (
     UNSET,
@@ -81,7 +81,7 @@ class Interpreter:
         # Values are immutable, so `self.log.append(e)` needs a path along which to store the new value.
         lvalue = None if view._frozen else StatePath(working, self.variables, name)
         if isinstance(kind, NetworkType):
-            return NetworkValue(kind, value, lvalue, view._sent)
+            return NetworkValue(kind, value, lvalue, view._sent, view._before_send)
         return value.at(lvalue) if lvalue is not None and isinstance(value, Compound) else value
 
     def write(self, view: Any, declared: Declaration, value: Any) -> None:
@@ -274,11 +274,11 @@ class Interpreter:
         """Execute an action's body with one choice of arguments. Return None if the step is disabled."""
         working = self.begin_step(state, arguments)
         try:
-            action.body(working, **arguments)
+            self.run_body(action, working, arguments)
         except StepDisabled:
             return None
         except StepPruned as pruned:
-            return Transition(action.name, arguments, None, cut=True, span=exception_span(pruned))
+            return Transition(action.name, arguments, None, cut=True, span=guard_span(pruned))
         except Exception as error:
             if type(error).__module__ == "bdb":
                 raise  # the user is quitting the debugger
@@ -294,6 +294,17 @@ class Interpreter:
             title_parts=recorded_title_parts(working),
             sql=tuple(vars(working).get("_sql", ())),
         )
+
+    def run_body(self, action: Action, view: Any, arguments: Mapping[str, Any]) -> None:
+        """Run an action's method on a view from `begin_step`. In a transient state (see `late_messages.py`), a step
+        that receives no message is pruned at its first send, or else at its end."""
+        bound = self.meta.late_bound
+        if bound is None or action.kind != "action" or not bound.is_transient(view._before):
+            action.body(view, **arguments)
+            return
+        vars(view)["_before_send"] = bound.prune
+        action.body(view, **arguments)
+        bound.prune()
 
     def arguments_data(self, action: Action, arguments: Mapping[str, Any]) -> dict[str, Any]:
         """Convert the arguments of a step to JSON-compatible data."""

@@ -11,6 +11,7 @@ from typing import Any, overload
 
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration, Resolver
+from quorate.language.late_messages import LateBound
 from quorate.language.lemma_uses import check_uses
 from quorate.language.overrides import rebind_property
 from quorate.language.params import Constant, NodeCount, Param, constant_to_data
@@ -95,6 +96,8 @@ class InstanceMetadata(ClassMetadata):
     variables: Mapping[str, Type]
     """The types of the state variables, in the order in which a state stores them."""
     actions: tuple[Action, ...]
+    late_bound: LateBound | None = None
+    """The bound `late=` of the model's network."""
     expands_properties = False
     """True if some properties are quantified over types whose values can be enumerated."""
 

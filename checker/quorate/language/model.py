@@ -87,6 +87,7 @@ class Model:
     _sent: list[Any]
     _before: State
     _arguments: Mapping[str, Any]
+    _before_send: Callable[[], None] | None = None
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)

@@ -28,6 +28,9 @@ class Network(Declaration):
     set, which is then stored as one slot per message instead of one bit per possible message.
 
     `order` may be a parameter with the values "any" and "fifo", so that one model covers both kinds of link.
+
+    `late=N` bounds the search of a bag or FIFO network: messages arrive at once, except for N late ones. While more
+    than N messages are in transit, every step that does not receive or lose one is pruned, as by `within`.
     """
 
     def __init__(
@@ -37,6 +40,7 @@ class Network(Declaration):
         duplicates: bool = True,
         loss: bool = False,
         capacity: int | Expression | None = None,
+        late: int | Expression | None = None,
     ) -> None:
         super().__init__(init=())
         is_param = isinstance(order, Expression)
@@ -51,7 +55,10 @@ class Network(Declaration):
         self.messages, self.order = tuple(option for option in carried if isinstance(option, Message)), order
         # If `order` is a parameter, this is the form that applies when its value is "any".
         self.form = "fifo" if order == "fifo" else "set" if duplicates else "bag"
-        self.loss, self.capacity = loss, capacity
+        self.loss, self.capacity, self.late = loss, capacity, late
+        if late is not None and self.form == "set":
+            msg = "late= does not apply to the default network, which keeps every message"
+            raise DeclarationError("Q009", msg, "add duplicates=False, loss=True and a capacity")
         if (is_param or self.form != "set") and capacity is None:
             hint = "add capacity=..., the maximum number of messages in transit (per link if FIFO)"
             raise DeclarationError("Q009", "this network needs a capacity", hint)

@@ -186,7 +186,7 @@ def _limit_parameters(condition: ir.Expr) -> list[str] | None:
         case ir.Fold(kind="all", element=element):
             return _limit_parameters(element)
         case ir.Operate(_, "lt" | "le", (_, limit)) | ir.Operate(_, "gt" | "ge", (limit, _)):
-            return _offset_parameter(limit)
+            return offset_parameter(limit)
         case _:
             return None
 
@@ -196,16 +196,16 @@ def _all_limit_parameters(conditions: Iterable[ir.Expr]) -> list[str] | None:
     return None if None in limits else [name for names in limits for name in names or ()]
 
 
-def _offset_parameter(limit: Any) -> list[str] | None:
+def offset_parameter(limit: Any) -> list[str] | None:
     """Return `[name]` if `limit` is a parameter plus or minus a constant, and None otherwise."""
     match limit:
         case Param():
             return [str(limit)]
         case ir.Const(source=inner) | ir.Convert(value=inner):
-            return _offset_parameter(inner)
+            return offset_parameter(inner)
         case ir.Operate(_, "add" | "sub", (inner, ir.Const(source=None))):
-            return _offset_parameter(inner)
+            return offset_parameter(inner)
         case BinaryExpression(function=operator.add | operator.sub, left=inner, right=int()):
-            return _offset_parameter(inner)
+            return offset_parameter(inner)
         case _:
             return None

@@ -17,6 +17,7 @@ from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.context import MAX_PASSES, LoweringContext
 from quorate.compiler.lowering.expressions import lower_expression
 from quorate.compiler.lowering.functions import lower_function_body
+from quorate.compiler.lowering.late_messages import begin_late_bound
 from quorate.compiler.lowering.names import check_history_access
 from quorate.compiler.lowering.scope import ModelRef, Scope, SharedScope, StaticValue
 from quorate.compiler.lowering.statements import lower_block
@@ -132,7 +133,8 @@ def lower_action(ctx: LoweringContext, action: Action, network: int | None, mess
             domain = _constant_table_domain(ctx, collection, kind)
         scope.names[name] = ir.Local(kind, slot)
         choices.append(ir.Choice(name, slot, domain))
-    body: tuple[ir.Statement, ...] = (*prelude, *version_guards(ctx, choices), lower_function_body(ctx, function))
+    prelude += begin_late_bound(ctx, action)
+    body = (*prelude, *version_guards(ctx, choices), lower_function_body(ctx, function), *ctx.late_guards)
     return ir.ActionIR(action.name, tuple(choices), network, body, _local_types(ctx))
 
 

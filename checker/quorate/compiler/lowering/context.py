@@ -74,6 +74,8 @@ class LoweringContext:
         self.diagnostics: list[Diagnostic] = []
         # Union-typed locals that `isinstance` has narrowed at this point, by slot.
         self.narrowed: dict[int, Type] = {}
+        # The guard of the network's `late=` bound, if it applies to this action.
+        self.late_guards: tuple[ir.Guard, ...] = ()
 
     def record_error(self, error: CompileError) -> None:
         """Record a compile error, unless it is a consequence of an earlier one."""
@@ -87,7 +89,10 @@ class LoweringContext:
 
     def new_site(self, kind: str, node: ast.AST | None, *, is_written: bool = True) -> int:
         """Register a point of possible runtime failure at `node` (None: the function name), and return its index."""
-        self.sites.append(ir.Site(kind, self.span(node), is_written, in_history=self.sees_history))
+        return self.add_site(ir.Site(kind, self.span(node), is_written, in_history=self.sees_history))
+
+    def add_site(self, site: ir.Site) -> int:
+        self.sites.append(site)
         return len(self.shared.sites) + len(self.sites) - 1
 
     def new_label(self) -> int:

@@ -16,6 +16,7 @@ from quorate.compiler.lowering.collections import element_type, is_subtype
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import positional_args
+from quorate.compiler.lowering.late_messages import guard_send
 from quorate.compiler.lowering.membership import contains
 from quorate.compiler.lowering.mutation_hints import DECLARE_VARIABLE_HINT, local_mutation_error, slice_replacement_hint
 from quorate.compiler.lowering.operators import concatenate
@@ -242,7 +243,7 @@ def _lower_network_call(
         contents = as_value(ctx, ctx.lower(network), network)
         return _lower_discard(ctx, lvalue, contents, lower_value(ctx, node.args[0], kind.union), node)
     message = lower_as(ctx, node.args[0], kind.union)
-    return [ir.Update(lvalue, "add", (message,), ctx.new_site("capacity", node))]
+    return list(guard_send(ctx, ir.Update(lvalue, "add", (message,), ctx.new_site("capacity", node))))
 
 
 def _lower_fifo_send(
@@ -263,16 +264,16 @@ def _lower_fifo_send(
         sent = _enqueue(ctx, ir.Convert(last, message, ctx.new_site("range", node)), lvalue, kind, node)
         for option in reversed(others):
             enqueue = _enqueue(ctx, ir.Convert(option, message, ctx.new_site("range", node)), lvalue, kind, node)
-            sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
-        return [ir.Assign(slot, value), sent]
+            sent = (ir.Branch(has_type(message, option), enqueue, sent),)
+        return [ir.Assign(slot, value), *sent]
     if not isinstance(value.type, RecordType) or value.type.is_tuple:
         raise ctx.error("Q301", f"expected a message, got {describe_value(value)}", node.args[0])
-    return [ir.Assign(slot, value), _enqueue(ctx, message, lvalue, kind, node)]
+    return [ir.Assign(slot, value), *_enqueue(ctx, message, lvalue, kind, node)]
 
 
 def _enqueue(
     ctx: LoweringContext, message: ir.Expr, lvalue: ir.Target, kind: NetworkType, node: ast.Call
-) -> ir.Statement:
+) -> tuple[ir.Statement, ...]:
     """Append a message of a single record type to the queue of its (src, dst) link."""
     record = message.type
     contents = kind.contents
@@ -281,4 +282,5 @@ def _enqueue(
     ends = tuple(ir.Field(record.fields[end], message, end) for end in ("src", "dst"))
     link = convert(ctx, ir.Make(kind.link_type(record), ends), contents.key_type, node)
     queue = ir.Target(contents.value_type, lvalue.variable, ((link, ctx.new_site("key", node)),))
-    return ir.Update(queue, "append", (convert(ctx, message, kind.union, node),), ctx.new_site("capacity", node))
+    send = ir.Update(queue, "append", (convert(ctx, message, kind.union, node),), ctx.new_site("capacity", node))
+    return guard_send(ctx, send)

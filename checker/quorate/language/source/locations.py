@@ -37,16 +37,17 @@ class DeclaringStatement:
         assert isinstance(self.node, ast.FunctionDef | ast.ClassDef)
         return name_span(self.node, self.path)
 
-    def keyword_span(self, keyword: str) -> Span:
-        """Return the span of a keyword argument's value, or of the whole declaration if it has no such keyword."""
+    def keyword_span(self, keyword: str, *, with_name: bool = False) -> Span:
+        """Return the span of a keyword argument's value, or of the whole declaration if it has no such keyword.
+        `with_name` includes the keyword itself."""
         if isinstance(self.value, ast.Call):
             for argument in self.value.keywords:
                 if argument.arg == keyword:
-                    return node_span(argument.value, self.path)
+                    return node_span(argument if with_name else argument.value, self.path)
         return self.span()
 
 
-def node_span(node: ast.expr | ast.stmt, path: str) -> Span:
+def node_span(node: ast.expr | ast.stmt | ast.keyword, path: str) -> Span:
     end_line, end_column = node.end_lineno, node.end_col_offset
     return Span(path, node.lineno, node.col_offset, end_line or node.lineno, end_column or node.col_offset + 1)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from quorate.language.types.bags import BagValue
@@ -87,21 +87,30 @@ class NetworkType(Type):
 
 
 class NetworkValue(Compound):
-    """A network as seen by a model's methods. Each sent message is also appended to the list `sent`."""
+    """A network as seen by a model's methods. Each sent message is also appended to the list `sent`. `before_send`
+    may raise an exception that ends the step."""
 
-    __slots__ = ("_sent",)
+    __slots__ = ("_before_send", "_sent")
 
     def __init__(
-        self, network: NetworkType, contents: Any, path: StatePath | None = None, sent: list[Any] | None = None
+        self,
+        network: NetworkType,
+        contents: Any,
+        path: StatePath | None = None,
+        sent: list[Any] | None = None,
+        before_send: Callable[[], None] | None = None,
     ) -> None:
         self._type, self._items, self._place = network, contents, path
         self._sent = [] if sent is None else sent
+        self._before_send = before_send
 
     def send(self, message: RecordValue) -> None:
         """Add `message` to the network. The step fails if the network is full."""
 
         def add_message(contents: Any) -> Any:
             checked = self._type.union.check(message)
+            if self._before_send is not None:
+                self._before_send()
             match self._type.form:
                 case "set":
                     return contents | {checked}

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
+from quorate.analyses.prove.parameterized.network_limits import grows_with_late
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import CapacityCheck
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
@@ -108,6 +109,8 @@ def _exceeds_in_write(
     if isinstance(write, ir.Update) and write.operator in SHRINKING_UPDATES:
         return False
     if isinstance(root, Network):
+        if grows_with_late(root, theory.params.resolver.free):
+            return False
         return not_(growth.has_room) if isinstance(write, ir.Update) else True
     declared = _declaration_at(theory, root, write.target.path)
     if declared is None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from quorate.analyses.prove.assumptions import parameter_names
+from quorate.analyses.prove.assumptions import offset_parameter, parameter_names
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.model import Model
@@ -20,7 +20,8 @@ def find_network_limits(model: Model, system: ir.System, free: Collection[str]) 
     """Return the network's variable index for each `within` or `require` of `len(network) < capacity`, by the `id` of
     the guard.
 
-    The capacity must be a `free` parameter that no property reads, since such a property may depend on the guard.
+    The capacity must be a `free` parameter that no property reads, since such a property may depend on the guard. If
+    the capacity grows with the network's `late` parameter, the guards that compare with that parameter qualify.
     """
     constants = (node for node in walk_ir(system.properties) if isinstance(node, ir.Const))
     unread = set(free).difference(name for constant in constants for name in parameter_names(constant.source))
@@ -31,12 +32,21 @@ def find_network_limits(model: Model, system: ir.System, free: Collection[str]) 
                 "within" | "require",
                 ir.Operate(
                     _,
-                    "lt",
+                    "lt" | "le" as comparison,
                     (ir.Operate(_, "len", (ir.Variable(index=index, state=0),)), ir.Const(source=Param() as limit)),
                 ),
             ):
                 declared = model._declared.get(system.variables[index][0])
-                capacity = declared.capacity if isinstance(declared, Network) else None
-                if isinstance(capacity, Param) and str(capacity) == str(limit) and str(limit) in unread:
+                if not isinstance(declared, Network) or str(limit) not in unread:
+                    continue
+                is_capacity = isinstance(declared.capacity, Param) and str(declared.capacity) == str(limit)
+                if (is_capacity and comparison == "lt") or grows_with_late(declared, [str(limit)]):
                     limits[id(node)] = index
     return limits
+
+
+def grows_with_late(network: Network, free: Collection[str]) -> bool:
+    """Return True if `late` is a `free` parameter and the capacity is that parameter plus a constant. The proof is then
+    about an unbounded network."""
+    late = network.late
+    return isinstance(late, Param) and str(late) in free and offset_parameter(network.capacity) == [str(late)]
