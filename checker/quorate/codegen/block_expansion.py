@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext
 
 from quorate.codegen.guard_prefilter import PrefilterFunction, PrefilterMaskEmitter
@@ -34,7 +34,7 @@ def _clear_counted_flags(b: LLVMBuilder, job: Value) -> None:
 
 def emit_expand(
     module: Module,
-    expansions: list[Function],
+    expansions: Sequence[Function | None],
     *,
     name: str = "expand",
     strip: int = STRIP,
@@ -48,7 +48,7 @@ def emit_expand(
     Every action processes a strip of `strip` states before the next strip starts. `before_strip` emits code that runs
     at least once before each strip, and `after_strip` code that runs after it. `prefilters` skip states in which an
     action is disabled. An action with several message types has consecutive expansions; `last_parts` holds the index of
-    the last expansion of each such action.
+    the last expansion of each such action. An action whose expansion is None is skipped.
     """
     b, (job,) = begin_function(module, name, I64, job=POINTER)
 
@@ -84,8 +84,9 @@ def emit_expand(
             before_strip(b, job)
         for index, expansion in enumerate(expansions):
             with b.if_(b.icmp_unsigned("==", load_job_field(Job.ACTION), i64(index))):
-                with nullcontext() if results is None else results.unless_ruled_out(index):
-                    call_expansion(index, expansion)
+                if expansion is not None:
+                    with nullcontext() if results is None else results.unless_ruled_out(index):
+                        call_expansion(index, expansion)
                 if index in last_parts:
                     _clear_counted_flags(b, job)
                 store_job_field(Job.ACTION, i64(index + 1))

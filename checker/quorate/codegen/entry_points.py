@@ -453,8 +453,9 @@ class PropertyCheckEmitter(StateScanEmitter):
                 b.branch(self.done)
 
 
-def emit_entry_points(module: Module, system: ir.System, layout: StateLayout) -> None:
-    """Add the entry points of all actions and properties to `module`."""
+def emit_entry_points(module: Module, system: ir.System, layout: StateLayout, *, with_deliveries: bool = False) -> None:
+    """Add the entry points of all actions and properties to `module`. `with_deliveries` adds `expand_deliveries`, a
+    variant of `expand` that runs only the actions that receive a message."""
     invariants = emit_step_invariants(module, system, layout)
     stutter = emit_stutter_check(module, system, layout, invariants)
     expansions = []
@@ -475,6 +476,17 @@ def emit_entry_points(module: Module, system: ir.System, layout: StateLayout) ->
     prefilters = emit_prefilters(module, system, layout, by_action, plans) if by_action else None
     expand = partial(emit_expand, module, expansions, prefilters=prefilters, last_parts=last_parts.values())
     expand(before_strip=lambda b, job: b.call(stutter, [job]))
+    if with_deliveries:
+        receiving = [k for k, action in enumerate(system.actions) if action.receives is not None]
+        tests = {k: by_action[k] for k in receiving if k in by_action}
+        emit_expand(
+            module,
+            [function if k in receiving else None for k, function in enumerate(expansions)],
+            name="expand_deliveries",
+            prefilters=emit_prefilters(module, system, layout, tests, plans, "delivery_prefilters") if tests else None,
+            last_parts=last_parts.values(),
+            before_strip=lambda b, job: b.call(stutter, [job]),
+        )
 
     def emit_state_prologue(b: LLVMBuilder, job: Value) -> None:
         update_orbit_size(b, job)

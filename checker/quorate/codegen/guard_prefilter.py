@@ -91,9 +91,10 @@ def emit_prefilters(
     layout: StateLayout,
     tests: dict[int, GuardPrefilter],
     plans: Sequence[CoveragePlan],
+    name: str = "prefilters",
 ) -> PrefilterFunction:
     """Add the function that evaluates the prefilters in `tests`, keyed by action index, to `module`."""
-    b, (job, out) = begin_function(module, "prefilters", VOID, job=POINTER, out=POINTER)
+    b, (job, out) = begin_function(module, name, VOID, job=POINTER, out=POINTER)
     b.function.attributes.append("noinline")
     entries = list(tests.items())
     variables = {index for _, p in entries for index in read_set((p.bag, *(c.condition for c in p.conditions)))}

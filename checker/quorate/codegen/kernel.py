@@ -31,7 +31,8 @@ class Kernel:
     """The machine code of a model for fixed parameter values.
 
     `expand_all(job)`, `expand_canonical(job)`, `expand[k](job)` and `check[k](job)` are the entry points described in
-    `quorate.codegen.entry_points`. `check[k]` is None if property k is a step invariant.
+    `quorate.codegen.entry_points`. `check[k]` is None if property k is a step invariant. `expand_deliveries` is None
+    unless the kernel was built `with_deliveries`.
     """
 
     def __init__(
@@ -41,6 +42,7 @@ class Kernel:
         compile_code: Callable[..., CompiledModule],
         quick: bool,
         cache_dir: Path | None = None,
+        with_deliveries: bool = False,
     ) -> None:
         """`compile_code(quick=...)` returns the system's machine code, unoptimized if `quick`. `cache_dir` caches the
         code that is shared between models."""
@@ -48,7 +50,7 @@ class Kernel:
         self.codec = StateCodec(system.variables, layout)
         self.coverage_plans = plan_coverage(system)
         self.fan_out = max((max_fan_out(action) for action in system.actions), default=1)
-        self._compile_code = compile_code
+        self._compile_code, self._with_deliveries = compile_code, with_deliveries
         self._auxiliary: dict[object, Any] = {}
         self._bind_entry_points(compile_code(quick=quick))
 
@@ -74,13 +76,16 @@ class Kernel:
 
         self.code = code
         self.expand_all, self.expand_canonical = entry("expand"), entry("expand_canonical")
+        self.expand_deliveries = entry("expand_deliveries") if self._with_deliveries else None
         self.expand = [entry(f"expand_{k}") for k in range(len(self.system.actions))]
         self.check = [
             None if prop.is_step_invariant else entry(f"property_{k}") for k, prop in enumerate(self.system.properties)
         ]
 
 
-def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = True) -> Kernel:
+def build_kernel(
+    system: ir.System, cache_dir: Path | None, *, quick: bool = True, with_deliveries: bool = False
+) -> Kernel:
     """Compile a system or load it from the cache. With `quick`, new code stays unoptimized until `Kernel.optimize`.
     Raise LoadError if a type cannot be packed or an action has too many argument choices."""
     layout = state_layout(system.variables)
@@ -91,17 +96,19 @@ def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = Tru
                 hint="lower a parameter, or give an argument a smaller type",
             )
     # Temporal properties are compiled separately, so they are not part of the key.
-    source = ModuleSource(_emit_kernel, replace(system, temporal=()))
-    return Kernel(system, layout, functools.partial(compile_module, source, cache_dir), quick, cache_dir)
+    source = ModuleSource(_emit_kernel, replace(system, temporal=()), with_deliveries)
+    return Kernel(
+        system, layout, functools.partial(compile_module, source, cache_dir), quick, cache_dir, with_deliveries
+    )
 
 
-def _emit_kernel(system: ir.System) -> Module:
+def _emit_kernel(system: ir.System, with_deliveries: bool = False) -> Module:
     # Import the emitters only on a cache miss.
     from quorate.codegen.entry_points import emit_entry_points
     from quorate.codegen.llvm.lookup_tables import emit_module_init
 
     module = Module()
-    emit_entry_points(module, system, state_layout(system.variables))
+    emit_entry_points(module, system, state_layout(system.variables), with_deliveries=with_deliveries)
     emit_module_init(module)
     return module
 

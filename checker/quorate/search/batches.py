@@ -121,6 +121,8 @@ class ExpanderThread:
     """One thread's kernel job, counters and batch buffers. `consumed_counters` is the counter snapshot of the last
     batch that the search has consumed."""
 
+    batch_type = SuccessorBatch
+
     def __init__(
         self, kernel: Kernel, store: StateSource, batches: int, canonicalizer: Canonicalizer | None, size: int = 0
     ) -> None:
@@ -128,7 +130,7 @@ class ExpanderThread:
         self.counters = ThreadCounters(kernel)
         self.consumed_counters = self.counters.snapshot()
         self.recent = [RecentStateCache(kernel.layout.words) for _ in range(1 if canonicalizer is None else 2)]
-        self.batches = [SuccessorBatch(kernel, self.recent, size) for _ in range(batches)]
+        self.batches = [self.batch_type(kernel, self.recent, size) for _ in range(batches)]
         self.live = (ctypes.c_uint8 * BLOCK_SIZE)()
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job[Job.STORE], self.job[Job.LIVE] = store.states_address, ctypes.addressof(self.live)
@@ -140,6 +142,16 @@ class ExpanderThread:
         step_invariants = sum(prop.is_step_invariant for prop in kernel.system.properties)
         self.stutter_results = (ctypes.c_uint8 * (STRIP * step_invariants))()
         self.job[Job.STUTTER] = ctypes.addressof(self.stutter_results)
+
+    @property
+    def memory_bytes(self) -> int:
+        return sum(batch.memory_bytes for batch in self.batches)
+
+    def entry_point(self) -> Callable[[int], int]:
+        return self.kernel.expand_all if self.canonicalizer is None else self.kernel.expand_canonical
+
+    def filter_batch(self, batch: SuccessorBatch, count: int) -> None:
+        batch.filter_duplicates(self.store, count, self.canonicalizer)
 
     def clear_duplicate_filters(self) -> None:
         """Forget the recently seen states, so that they are generated again for a different visited set."""
@@ -156,9 +168,8 @@ class ExpanderThread:
             memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
             job[Job.BLOCK], job[Job.STOP_REASON] = begin, ExpansionStop.NONE
             job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = begin, begin, stop, 0
-            expand = self.kernel.expand_all
+            expand = self.entry_point()
             if self.canonicalizer is not None:
-                expand = self.kernel.expand_canonical
                 self.canonicalizer.canonicalize(
                     self.store.address(begin), stop - begin, ctypes.addressof(self.orbit_sizes)
                 )
@@ -181,7 +192,7 @@ class ExpanderThread:
         if batch.finding == ExpansionStop.STEP_VIOLATION:
             # The kernel leaves the target of the violating step just after the last successor.
             batch.successor = tuple(batch.buffer[filled * batch.words : (filled + 1) * batch.words])
-        batch.filter_duplicates(self.store, filled, self.canonicalizer)
+        self.filter_batch(batch, filled)
         batch.state, batch.detail, batch.action = int(job[Job.FIRST]), int(job[Job.DETAIL]), int(job[Job.ACTION])
         batch.ends_block = not has_more or batch.finding != ExpansionStop.NONE
         size = batch.end - batch.first if batch.ends_block else 0

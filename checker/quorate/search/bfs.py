@@ -20,7 +20,7 @@ from quorate.data.property_kinds import KindPredicates, ViolationKind
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress, Symmetry
 from quorate.host.deadline import Deadline
-from quorate.search.batches import SuccessorBatch
+from quorate.search.batches import ExpanderThread, SuccessorBatch
 from quorate.search.expander import Expander
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.symmetry import reduction
@@ -148,9 +148,14 @@ class BreadthFirstSearch:
         self._queued: tuple[object, list[int]] | None = None
         self.checks_deadlock = self.deadlock
         self.open_properties = [k for k, check in enumerate(kernel.check) if check is not None]
-        self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonicalizer, self.limits.max_memory)
+        self.expander = Expander(
+            kernel, self.store, self.dropped, self.threads, canonicalizer, self.limits.max_memory, self._thread_type()
+        )
         # The leading words belong to the actions, whose coverage the expander records instead.
         self.covered = (ctypes.c_uint64 * sum(plan.words for plan in kernel.coverage_plans))()
+
+    def _thread_type(self) -> Callable[..., ExpanderThread]:
+        return ExpanderThread
 
     def run(self) -> None:
         """Search until the state space is exhausted or a violation ends the search.
@@ -176,7 +181,7 @@ class BreadthFirstSearch:
                 self.expander.pause()
                 if self.canonicalizer is not None:
                     self.canonicalizer.poll = None
-                counts, self.stats.cuts, self.stats.dropped, _ = self.expander.total_counters()
+                counts, self.stats.cuts, self.stats.dropped, _ = self.total_counters()
                 self.stats.enabled, self.stats.generated = counts[::2], counts[1::2]
             self.store.close()
             self._reset(canonicalizer)
@@ -291,7 +296,7 @@ class BreadthFirstSearch:
         checked = store.count
         for batch in batches:
             if batch.finding != ExpansionStop.NONE:
-                stats.violations.append(step_violation(batch))
+                stats.violations.append(self._step_violation(batch))
             self._insert_batch(batch)
             if not batch.ends_block:
                 self._check_limits_within_block()
@@ -322,6 +327,9 @@ class BreadthFirstSearch:
         self.stats.depth = 1 if self.initial else 0
 
     # -- processing a batch
+
+    def _step_violation(self, batch: SuccessorBatch) -> Violation:
+        return step_violation(batch)
 
     def _check_terminal_states(self, batch: SuccessorBatch) -> bool:
         """Count the block's terminal states and record the first deadlock. Return True if the search must stop."""
@@ -432,9 +440,13 @@ class BreadthFirstSearch:
         self.compile_seconds += elapsed
         self.start_time += elapsed
 
+    def total_counters(self) -> list[list[int]]:
+        """Return the arrays of `ThreadCounters` for the search so far."""
+        return self.expander.total_counters()
+
     @property
     def step_counts(self) -> list[int]:
-        return self.expander.total_counters()[0][1::2]
+        return self.total_counters()[0][1::2]
 
     @property
     def generated(self) -> int:
@@ -444,7 +456,7 @@ class BreadthFirstSearch:
     @property
     def coverage(self) -> list[int]:
         """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
-        action_words = self.expander.total_counters()[3]
+        action_words = self.total_counters()[3]
         return [*action_words, *self.covered[len(action_words) :]]
 
     @property

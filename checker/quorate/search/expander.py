@@ -7,7 +7,7 @@ sees the same batches, order and counts with any number of threads.
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
@@ -42,6 +42,7 @@ class Expander:
         threads: int,
         canonicalizer: Canonicalizer | None = None,
         max_memory: int | None = None,
+        thread_type: Callable[..., ExpanderThread] = ExpanderThread,
     ) -> None:
         """Raise UsageError if `threads` is not positive.
 
@@ -52,7 +53,8 @@ class Expander:
             raise UsageError(f"threads must be positive, not {threads}")
         self.kernel, self.store, self.threads, self.canonicalizer = kernel, store, threads, canonicalizer
         self.capacity = 0 if (max_memory or LOW_MEMORY) < LOW_MEMORY else BATCH_WORDS // (kernel.layout.words + 1)
-        self.main = ExpanderThread(kernel, store, 1, canonicalizer)
+        self.thread_type = thread_type
+        self.main = thread_type(kernel, store, 1, canonicalizer)
         self.main.counters.arrays[2][: len(dropped)] = dropped
         self.main.consumed_counters = self.main.counters.snapshot()
         self.workers: list[ExpanderThread] = []
@@ -66,7 +68,7 @@ class Expander:
 
     @property
     def memory_bytes(self) -> int:
-        return sum(batch.memory_bytes for worker in (self.main, *self.workers) for batch in worker.batches)
+        return sum(worker.memory_bytes for worker in (self.main, *self.workers))
 
     def total_counters(self) -> list[list[int]]:
         """Combine the counters of all threads, up to the last batch that the search has consumed."""
@@ -101,7 +103,7 @@ class Expander:
 
             count = BATCHES_PER_THREAD if self.threads > 1 else 1
             for _ in range(self.threads):
-                self.workers.append(ExpanderThread(self.kernel, self.store, count, self.canonicalizer, self.capacity))
+                self.workers.append(self.thread_type(self.kernel, self.store, count, self.canonicalizer, self.capacity))
             self.parallel = ParallelExpander(self.workers, first, batches.BLOCK_SIZE)
         if self.parallel is not None:
             yield from self.parallel.expand_level(end, lambda: self.store.count)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from quorate.codegen.kernel import kernel_for_build
+from quorate.codegen.kernel import build_kernel, kernel_for_build
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.symmetry import AuditNeedsAllStates, NoSymmetryReason, SymmetryDisabled
 from quorate.data.results import CheckResult, Progress, Seconds
@@ -68,8 +69,12 @@ class Exploration:
         build: ModelBuild,
         selected: tuple[Property, ...],
         options: SearchOptions,
-        search_type: type[BreadthFirstSearch] = BreadthFirstSearch,
+        search_type: Callable[..., BreadthFirstSearch] = BreadthFirstSearch,
+        *,
+        skips_transient: bool = False,
     ) -> None:
+        """With `skips_transient`, the search is a `ChainSearch`. The model must have a `late=` bound."""
+        self.skips_transient = skips_transient
         self.build = build
         self.model = build.model
         self.cache_dir = build.cache_dir
@@ -79,7 +84,14 @@ class Exploration:
         self.is_complete = False
         """True if the visited set holds every reachable state, without symmetry reduction."""
         self.start_time = time.perf_counter()
-        self.kernel = build.cached(kernel_for_build, self.compiled)
+        if skips_transient:
+            from quorate.search.chains.chain_search import ChainSearch
+
+            assert self.model._meta.late_bound is not None
+            search_type = partial(ChainSearch, bound=self.model._meta.late_bound)
+            self.kernel = build_kernel(build.system(self.compiled), self.cache_dir, with_deliveries=True)
+        else:
+            self.kernel = build.cached(kernel_for_build, self.compiled)
         self.compile_end = time.perf_counter()
         self.initial = enumerate_initial_states(
             self.model, self.kernel, options.limits, options.interrupted, on_progress=options.on_progress
@@ -120,9 +132,8 @@ class Exploration:
             self.search.insert_initial_states()
         stopped = self.initial.stopped or run_until_stopped(self.search.run)
         failed = any(violation.action is not None for violation in self.search.stats.violations)
-        self.is_complete = (
-            stopped is None and self.search.is_fully_expanded and self.search.canonicalizer is None and not failed
-        )
+        stores_all = self.search.canonicalizer is None and not self.skips_transient
+        self.is_complete = stopped is None and self.search.is_fully_expanded and stores_all and not failed
         return stopped
 
     def result(self) -> CheckResult:

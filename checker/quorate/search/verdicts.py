@@ -17,7 +17,13 @@ from quorate.compiler.lint import lint_warnings, no_op_warnings, undecorated_inv
 from quorate.compiler.lint_timers import crashed_timer_warnings
 from quorate.compiler.never_enabled import is_disabled_by_constant, static_truth
 from quorate.data.errors import Diagnostic, Span
-from quorate.data.reasons.coverage_warnings import ConstantVariable, CoverageWarning, EmptyQuantifier, UncoveredAction
+from quorate.data.reasons.coverage_warnings import (
+    ConstantVariable,
+    CoverageWarning,
+    EmptyQuantifier,
+    StuckMessages,
+    UncoveredAction,
+)
 from quorate.data.reasons.inconclusive import (
     EvaluationFailed,
     NumberTooLarge,
@@ -229,6 +235,7 @@ class CheckResultBuilder:
         frozen = {variables[index] for index in write_set(tuple(action.body for action in self._disabled_actions))}
         # The search has measured which actions fire and which variables change, so skip the static guesses.
         yield from self._lint_warnings(("Q901", "Q903", "Q904", "Q908"))
+        yield from self._stuck_message_warnings()
         plan_dependent = getattr(self.model, "_plan_dependent_steps", ())
         idle_steps = no_op_warnings(self.model, self.kernel.system)
         for action in self._action_coverage:
@@ -240,6 +247,14 @@ class CheckResultBuilder:
         for point in self._condition_coverage:
             if point.kind == "quantifier" and point.suspicion:
                 yield EmptyQuantifier(point.condition, point.span)
+
+    def _stuck_message_warnings(self) -> Iterator[StuckMessages]:
+        bound = self.model._meta.late_bound
+        if bound is not None and any(cut.span == bound.span for cut in self.cuts):
+            from quorate.search.chains.stuck_states import find_stuck_network
+
+            if (network := find_stuck_network(self.search, bound)) is not None:
+                yield StuckMessages(repr(network), bound.span)
 
     def _lint_warnings(self, excluded: tuple[str, ...]) -> tuple[Diagnostic, ...]:
         """Return the static warnings about the model's source, except those with an `excluded` code."""
@@ -274,9 +289,13 @@ class CheckResultBuilder:
             return NoInitialState()
         if not sum(self.stats.generated):
             return NoEnabledStep(is_cut=bool(self.cuts))
-        if sum(self.search.levels) == 1 and not self.cuts:
+        if sum(self.search.levels) == 1 and not self.cuts and not self._has_varying_state():
             return OnlyStutteringSteps(tuple(action.label for action in self._action_coverage if action.generated))
         return None
+
+    def _has_varying_state(self) -> bool:
+        """Return True if the search saw different states. Unlike the levels, this includes transient states."""
+        return self.model._meta.late_bound is not None and any(self.search.varying_bits())
 
     def _verdict_without_properties(self) -> Verdict:
         """Return the verdict when no property was checked, so that only the `assert`s in executed steps count."""

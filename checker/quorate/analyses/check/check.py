@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, nullcontext
@@ -13,6 +14,7 @@ from quorate.data.errors import UsageError, join_names
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached
 from quorate.data.results import CheckResult, Progress
 from quorate.data.verdict import Inconclusive, Violated, worst_verdict
+from quorate.extension_table import BACK_ENDS
 from quorate.host.deadline import Deadline
 from quorate.language.loading.property_selection import non_temporal_properties, select_properties
 from quorate.language.model import Model
@@ -135,7 +137,9 @@ def _run_pipeline(build: ModelBuild, properties: Sequence[str] | None, options: 
 
     with ExitStack() as stack:
         # Compile the model to machine code, and enumerate its initial states.
-        run = stack.enter_context(Exploration(build, select_properties(build.model, properties), options))
+        selected = select_properties(build.model, properties)
+        skips_transient = _can_skip_transient_states(build.model, selected, options)
+        run = stack.enter_context(Exploration(build, selected, options, skips_transient=skips_transient))
 
         # Search breadth-first, in memory or on disk. A long search starts the prover in another process.
         engine = _open_engine(run, stack)
@@ -160,6 +164,13 @@ def _run_pipeline(build: ModelBuild, properties: Sequence[str] | None, options: 
         if options.with_digest:
             result = replace(result, digest=_digest_visited_states(engine.search, build.cache_dir))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
+
+
+def _can_skip_transient_states(model: Model, selected: Sequence[Property], options: SearchOptions) -> bool:
+    """Return True if the model has a `late=` bound, and no part of the check needs every state to be stored."""
+    needs_all = options.audit or options.store is not None or any(prop.is_temporal for prop in selected)
+    # Chains are followed only by native code.
+    return model._meta.late_bound is not None and not needs_all and sys.platform not in BACK_ENDS
 
 
 def _open_engine(run: Exploration, stack: ExitStack) -> Exploration | DiskExploration:

@@ -190,6 +190,8 @@ def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, searc
 def _mark_reachability(cti: Induction, model: Model, search: ExploredSpace) -> Induction:
     pre_state = model._interpreter.state_from_data(dict(cti.trace.steps[0].state))
     reachable: bool | None = search.has_state(search.kernel.codec.encode(pre_state))
-    if not reachable and not search.is_fully_expanded:
+    bound = model._meta.late_bound
+    # The search need not store transient states.
+    if not reachable and (not search.is_fully_expanded or (bound is not None and bound.is_transient(pre_state))):
         reachable = None
     return dataclasses.replace(cti, reachable=reachable)

@@ -30,7 +30,15 @@ class EmptyQuantifier:
     span: Span
 
 
-CoverageWarning: TypeAlias = UncoveredAction | ConstantVariable | EmptyQuantifier | Diagnostic
+@dataclass(frozen=True)
+class StuckMessages:
+    """Messages in transit that exceed the `late=` bound at `span`, none of which can be delivered."""
+
+    messages: str
+    span: Span
+
+
+CoverageWarning: TypeAlias = UncoveredAction | ConstantVariable | EmptyQuantifier | StuckMessages | Diagnostic
 """A `Diagnostic` in this union is a lint warning about the model's source."""
 
 
@@ -43,6 +51,9 @@ def describe_warning(warning: CoverageWarning) -> str:
             return f"{variable} never changes"
         case EmptyQuantifier(condition, span):
             return f"{_format_location(span)}{condition} always has an empty range"
+        case StuckMessages(messages, span):
+            problem = f"late= stops the search where no handler accepts any of {messages}"
+            return f"{_format_location(span)}{problem}: add loss=True, or a handler that drops such messages"
         case Diagnostic():
             return f"{_format_location(warning.span)}{warning.message}"
         case _:
