@@ -1,0 +1,1 @@
+"""The properties of `raft-full`. Read `safety` first."""

@@ -1,0 +1,15 @@
+"""The model `raft-full`."""
+
+from __future__ import annotations
+
+from quorate_models.raft_full.safety import Safety
+
+
+class RaftFull(Safety):
+    """Raft as it is deployed: every request and reply can be delayed, lost, duplicated and reordered.
+
+    Parameters switch on asynchronous disks, leadership transfer, membership changes, learners, snapshots, CheckQuorum,
+    reads and PreVote.
+    """
+
+    idea = "Raft"
