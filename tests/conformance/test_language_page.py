@@ -71,7 +71,9 @@ def test_example_has_the_documented_state_count(example, count, example_file):
     model = example_file(example)()
     assert native_states(model) == int(count)
     result = quorate.check(model, keep_going=True)
-    assert result.states.distinct == int(count)
+    # The transient states of a network with `late=` are not stored.
+    stored = re.match(r"# \d+ states, (\d+) stored", example)
+    assert result.states.distinct == int(stored[1] if stored else count)
     assert isinstance(result.verdict, Violated) == (model.expected is not None)
 
 
