@@ -21,7 +21,7 @@ class Election(Model):
     def has_quorum(self, i):
         if self.fixed:
             return 2 * len(self.votes[i]) > self.servers
-        return 2 * len(self.votes[i] & self.config[i]) > len(self.config[i])
+        return 3 * len(self.votes[i] & self.config[i]) > 2 * len(self.config[i])
 
     @action(i=Server, j=Server)
     def vote(self, i, j):

@@ -33,6 +33,8 @@ class AxiomStore:
         self._choice_functions: dict[tuple[int, str], tuple[Any, Any]] = {}
         self.opaque_types: dict[str, Type] = {}
         """The nested map, set and long sequence types that are encoded as uninterpreted sorts, by sort name."""
+        self.abbreviations: dict[str, set[str]] = {}
+        """The names of the symbols that occur in the definition of each function that abbreviates a set of nodes."""
         self._symbol_cache: dict[int, FormulaSymbols] = {}
         self._declared_names: set[str] = set()
         self._formula_by_name: dict[str, Any] = {}
@@ -47,6 +49,12 @@ class AxiomStore:
 
     def symbol_names(self, formulas: Iterable[BoolTerm]) -> set[str]:
         return set().union(*(self.symbols_of(formula).names for formula in formulas))
+
+    def model_symbols(self, formulas: Iterable[BoolTerm]) -> set[str]:
+        """Return the names of the symbols in `formulas`, with each abbreviation replaced by the symbols it hides."""
+        names = self.symbol_names(formulas)
+        abbreviated = names & self.abbreviations.keys()
+        return (names - abbreviated).union(*(self.abbreviations[name] for name in abbreviated))
 
     def unique_name(self, name: str, definition: Any) -> str:
         """Return `name`, a digest of the text of `definition`, with primes added if it already names another formula.

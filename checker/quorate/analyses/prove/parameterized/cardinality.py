@@ -17,9 +17,10 @@ from quorate.analyses.prove.parameterized.values import (
     fresh_copies,
     ite,
     substitute,
+    to_term,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_
+from quorate.smt.terms import BoolTerm, IntTerm, and_, apply_operator, implies, int_lt, not_, or_
 from quorate.smt.values import CannotEncode
 
 CountGroup = tuple[list[Any], BoolTerm, IntTerm]
@@ -66,6 +67,19 @@ class CountExpr:
         ]
 
 
+@dataclass(frozen=True)
+class HalvedCount:
+    """The quotient `count // 2`. It stays symbolic, because a comparison with it may be a test for a majority."""
+
+    count: CountExpr
+
+    def plus(self, number: int) -> HalvedCount:
+        return HalvedCount(self.count.plus(2 * number))
+
+
+Count = CountExpr | HalvedCount
+
+
 def compare_count(theory: ModelTheory, operator: str, count: CountExpr, number: Any) -> BoolTerm:
     """Encode the comparison of a count with a number. `operator` is `lt`, `le`, `eq`, `ge` or `gt`."""
     match operator:
@@ -94,7 +108,7 @@ def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> B
         )
     if is_valid(int_lt(threshold, 1)):
         return True
-    node, predicate = _as_node_count(theory, count)
+    node, predicate = as_node_count(theory, count)
     if node is not None and _is_assumed_quorum(theory, node, threshold):
         return theory.exists_quorum(node, threshold, predicate)
     if is_valid(equal_terms(threshold, 1)):
@@ -130,7 +144,7 @@ def _is_assumed_quorum(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
     return is_assumed and any(params.is_valid(int_lt(size, k + other)) for other in others)
 
 
-def _as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | None, Callable[[Any], BoolTerm]]:
+def as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | None, Callable[[Any], BoolTerm]]:
     """Return the node type and membership predicate if `count` counts nodes once each. Otherwise the type is None."""
     if len(count.groups) != 1:
         return None, bool
@@ -154,9 +168,11 @@ def _encode_at_most_one(count: CountExpr) -> BoolTerm:
 
 
 def count_to_term(theory: ModelTheory, value: Any) -> Any:
-    """Convert a `CountExpr` to a storable integer term, or raise CannotEncode. Other values pass through."""
+    """Convert a symbolic count to a storable integer term, or raise CannotEncode. Other values pass through."""
     if isinstance(value, UnorderedList):
         raise CannotEncode(UNORDERED_LIST_ERROR)
+    if isinstance(value, HalvedCount):
+        return apply_operator("floordiv", [to_term(count_to_term(theory, value.count)), to_term(2)], 0, 0)
     if not isinstance(value, CountExpr):
         return value
     if value.factor != 1:

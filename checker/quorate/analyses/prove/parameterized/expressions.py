@@ -9,8 +9,10 @@ import z3
 
 from quorate.analyses.prove.parameterized import sequences
 from quorate.analyses.prove.parameterized.cardinality import (
+    Count,
     CountExpr,
     CountGroup,
+    HalvedCount,
     compare_count,
     count_matching_values,
     count_to_term,
@@ -19,6 +21,7 @@ from quorate.analyses.prove.parameterized.cardinality import (
 from quorate.analyses.prove.parameterized.extrema import extremum, first_element, has_no_element
 from quorate.analyses.prove.parameterized.fifo_channels import find_queues, queued_messages
 from quorate.analyses.prove.parameterized.instantiation_hints import for_all_offsets
+from quorate.analyses.prove.parameterized.majorities import compare_as_majority
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.unordered_comprehensions import (
@@ -192,7 +195,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
     def eval_operator(self, node: ir.Operate) -> Value:
         values = [self.evaluate(argument) for argument in node.arguments]
         kind: Any = node.arguments[0].type if node.arguments else node.type
-        if any(isinstance(value, CountExpr) for value in values) and node.operator != "int":
+        if any(isinstance(value, Count) for value in values) and node.operator != "int":
             if node.operator in OPERATORS or node.operator in SWAPPED_COMPARISON:
                 return self._operate_on_count(node, values)
             values = [count_to_term(self.theory, value) for value in values]
@@ -230,12 +233,13 @@ class ParameterizedEvaluator(SymbolicExecutor):
             case "subset":
                 shapes = self.theory.encoding(kind.element).shapes()
                 return and_(*(for_all(v, implies(and_(c, values[0](x)), values[1](x))) for v, c, x in shapes))
-            case "union" | "intersection" | "difference" if isinstance(node.type, SetType):
+            case "union" | "intersection" | "difference" | "symmetric_difference" if isinstance(node.type, SetType):
                 a, b = values
                 operations = {
                     "union": lambda x: or_(a(x), b(x)),
                     "intersection": lambda x: and_(a(x), b(x)),
                     "difference": lambda x: and_(a(x), not_(b(x))),
+                    "symmetric_difference": lambda x: or_(and_(a(x), not_(b(x))), and_(b(x), not_(a(x)))),
                 }
                 return operations[node.operator]
         raise CannotEncode(f"unsupported operator `{node.operator}` on {kind.describe()}")
@@ -277,6 +281,11 @@ class ParameterizedEvaluator(SymbolicExecutor):
 
     def _operate_on_count(self, node: ir.Operate, values: list[Value]) -> Value:
         operator = node.operator
+        if (result := self._operate_on_half(operator, values)) is not None:
+            return result
+        values = [count_to_term(self.theory, value) if isinstance(value, HalvedCount) else value for value in values]
+        if not any(isinstance(value, CountExpr) for value in values):
+            return equal_terms(*values) if operator == "eq" else self._arithmetic(node, values)
         if operator == "add":
             if _is_count_like(values[0]) and _is_count_like(values[1]):
                 return _to_count(values[0]).plus(_to_count(values[1]))
@@ -291,6 +300,18 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 return compare_count(self.theory, operator, a, b)
         numbers = [count_to_term(self.theory, value) for value in values]
         return equal_terms(*numbers) if operator == "eq" else self._arithmetic(node, numbers)
+
+    def _operate_on_half(self, operator: str, values: list[Value]) -> Value | None:
+        """Apply an operator that is part of a test for a majority, such as `len(yes) >= len(voters) // 2 + 1`. Return
+        None for any other operation."""
+        match operator, values:
+            case "floordiv", [CountExpr() as count, int(2)]:
+                return HalvedCount(count)
+            case "add", [HalvedCount() as half, int(number)] | [int(number), HalvedCount() as half]:
+                return half.plus(number)
+            case _, [a, b] if operator in SWAPPED_COMPARISON and isinstance(a, Count) and isinstance(b, Count):
+                return compare_as_majority(self.theory, operator, a, b)
+        return None
 
     def _arithmetic(self, node: ir.Operate, values: list[Value]) -> Value:
         spec = OPERATORS[node.operator]
@@ -325,7 +346,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                     return self.theory.encoding(target).unknown(f"nothing at {site}")
                 return self.convert(value.value, source.of, target, site)
             case IntType(), IntType():
-                if isinstance(value, CountExpr) and self.params.is_subrange(target, source):
+                if isinstance(value, Count) and self.params.is_subrange(target, source):
                     return value
                 value = count_to_term(self.theory, value)
                 self.fail_if(self.params.out_of_range(value, source, target), site)

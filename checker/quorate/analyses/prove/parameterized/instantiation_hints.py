@@ -88,7 +88,7 @@ def for_all_offsets(index: Any, last: Any, body: BoolTerm) -> BoolTerm | None:
         ((shifted, z3.substitute(body, (term, shifted), (index, shifted - _offset_of(term, index)))) for term in sums),
     )
     for variable, claim in candidates:
-        if reads := [term for term in subterms(claim) if _is_plain_read(term, variable)]:
+        if reads := [term for term in subterms(claim) if is_plain_read(term, variable)]:
             [bound] = canonical_vars([variable])
             patterns = [z3.substitute(read, (variable, bound)) for read in reads]
             quantified = z3.ForAll([bound], z3.substitute(claim, (variable, bound)), patterns=patterns)
@@ -103,7 +103,7 @@ def _offset_of(total: Any, index: Any) -> Any | None:
     return others[0] if is_shift else None
 
 
-def _is_plain_read(term: Any, index: Any) -> bool:
+def is_plain_read(term: Any, index: Any) -> bool:
     """Return True if `index` is an argument of `term`, and `term` consists of uninterpreted symbols only."""
     return (
         _is_uninterpreted(term) and any(map(index.eq, term.children())) and all(map(_is_uninterpreted, subterms(term)))

@@ -283,8 +283,8 @@ class ParameterizedSolver:
     ) -> QueryAnswer:
         """Refute one failure condition. Of many hypotheses, try the `helpful` ones first, with a few others."""
         if len(assumed) > MANY_HYPOTHESES:
-            exact, names = dataclasses.replace(query, is_exact=True), self.theory.symbol_names([fails])
-            shared = {number: len(names & self.theory.symbols_of(claim).names) for number, claim in assumed.items()}
+            exact, names = dataclasses.replace(query, is_exact=True), self.theory.model_symbols([fails])
+            shared = {number: len(names & self.theory.model_symbols([claim])) for number, claim in assumed.items()}
             others = sorted((n for n in assumed if shared[n] and n not in helpful), key=lambda n: -shared[n])
             for extra in self._hypothesis_groups(others, assumed):
                 subset = {number: assumed[number] for number in (*sorted(helpful), *extra)}
@@ -352,8 +352,8 @@ class ParameterizedSolver:
         """
         rlimit = max(1, int(share * min(query.seconds, self.max_seconds) * RLIMIT_PER_SECOND / (10 if quick else 1)))
         # A fresh context makes z3's search independent of earlier queries.
-        names, context = self.theory.symbol_names(claims), z3.Context()
-        related = {number: claim for number, claim in assumed.items() if self.theory.symbols_of(claim).names <= names}
+        names, context = self.theory.model_symbols(claims), z3.Context()
+        related = {number: claim for number, claim in assumed.items() if self.theory.model_symbols([claim]) <= names}
         used_before = self.rlimit_used
         for ematching in (True,) if quick else query.strategies:
             for subset in (related, assumed) if len(related) < len(assumed) and not query.is_exact else (assumed,):

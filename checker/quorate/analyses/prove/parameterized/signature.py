@@ -7,6 +7,7 @@ from typing import Any
 
 import z3
 
+from quorate.analyses.prove.parameterized.node_sets import NodeSets
 from quorate.analyses.prove.parameterized.scalar_encodings import EncodingRegistry
 from quorate.analyses.prove.parameterized.sum_abstraction import SumAbstraction
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
@@ -32,6 +33,14 @@ class ModelTheory(EncodingRegistry):
         super().__init__(params, ENCODING_BY_TYPE)
         self.sums = SumAbstraction(self)
         self._quorums: dict[tuple[NodeType, int], tuple[IntTerm, Any, Any]] = {}
+        self.set_sorts: dict[NodeType, NodeSets] = {}
+        """The sort of node sets of each node type for which a formula tests a majority of a set."""
+
+    def node_sets(self, node: NodeType) -> NodeSets:
+        """Return the sort of the sets of `node`, and declare it on first use."""
+        if node not in self.set_sorts:
+            self.set_sorts[node] = NodeSets(self, node)
+        return self.set_sorts[node]
 
     def exists_quorum(self, node: NodeType, threshold: IntTerm, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
         """Encode that at least `threshold` nodes satisfy `predicate`: all members of some quorum satisfy it."""

@@ -156,13 +156,16 @@ def for_all(variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
 
 def for_all_triggered(triggers: Sequence[Any], variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
     """Return "for all `variables`, `triggers` imply `body`", with the trigger atoms as the E-matching pattern."""
+    return for_all_matching([triggers], variables, implies(and_(*triggers), body))
+
+
+def for_all_matching(patterns: Sequence[Sequence[Any]], variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
+    """Return "for all `variables`, `body`", which z3 instantiates wherever all terms of one of the `patterns` match."""
     names = canonical_vars(variables)
     pairs = list(zip(variables, names, strict=True))
-    claim = to_z3_bool(implies(and_(*triggers), body))
-    terms = [z3.substitute(trigger, *pairs) for trigger in triggers]
-    return z3.ForAll(
-        names, z3.substitute(claim, *pairs), patterns=[terms[0] if len(terms) == 1 else z3.MultiPattern(*terms)]
-    )
+    renamed = [[z3.substitute(term, *pairs) for term in terms] for terms in patterns]
+    triggers = [terms[0] if len(terms) == 1 else z3.MultiPattern(*terms) for terms in renamed]
+    return z3.ForAll(names, z3.substitute(to_z3_bool(body), *pairs), patterns=triggers)
 
 
 def fresh_copies(variables: Iterable[Any]) -> tuple[list[Any], list[tuple[Any, Any]]]:

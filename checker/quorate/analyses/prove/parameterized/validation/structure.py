@@ -28,6 +28,8 @@ EXTREMUM_CANDIDATES = tuple(sorted(range(-40, 130), key=abs))
 """The integers searched for a minimum or maximum, in order of magnitude."""
 MAX_ENUMERATED_VALUES = 32
 """The largest cardinality of a collection type that a quantifier enumerates in full."""
+MAX_ENUMERATED_SUBSET_NODES = 10
+"""The most nodes whose subsets a quantifier enumerates in full."""
 MAX_GUESSES = 64
 UNSEEN = "a collection that occurs nowhere in the sample"
 
@@ -129,6 +131,14 @@ class FiniteStructure(FormulaEvaluator):
             if member.name() not in defs:
                 defs[member.name()] = "member", (member.domain(0).name(), node), convert(min_size)
                 defs[is_quorum.name()] = "quorum", None, convert(min_size)
+        for node, sets in world.set_sorts.items():
+            if sets.member.name() not in defs:
+                size = convert(world.params.node_count(node))
+                defs[sets.member.name()] = "member", (sets.sort.name(), node), size
+                defs[sets.majority.name()] = "majority", None, size
+            for name, (parameters, condition) in sets.definitions.items():
+                if name not in defs:
+                    defs[name] = "set", defs[sets.member.name()][2], convert(condition, [*parameters, sets.element])
 
     def is_interpreted(self, name: str) -> bool:
         """Return True if a function has its intended meaning in the current sample, not just a default value."""
@@ -187,6 +197,11 @@ class FiniteStructure(FormulaEvaluator):
                 return arguments[1] in arguments[0]
             case "quorum":
                 return len(arguments[0]) >= self.evaluate(body)
+            case "majority":
+                group, voters = arguments
+                return 2 * len(group & voters) > len(voters)
+            case "set":
+                return frozenset(n for n in range(self.evaluate(data)) if self.evaluate(body, (*arguments, n)))
             case "total":
                 counted = body if data[0] else TermNode("distinct", (body, TermNode("literal", data=0)))
                 return sum(self.evaluate(body, env) for env in self.solutions(data[1:], counted, True, ()))
@@ -241,13 +256,21 @@ class FiniteStructure(FormulaEvaluator):
         for meaning, data, _ in self._definitions.values():
             if meaning == "member" and data[0] == name:
                 nodes = range(self.evaluate(self.converter.convert(self.world.params.node_count(data[1]))))
-                if len(nodes) > 10:
+                if len(nodes) > MAX_ENUMERATED_SUBSET_NODES:
+                    if any(sets.sort.name() == name for sets in self.world.set_sorts.values()):
+                        return _boundary_sets(len(nodes)), False
                     raise SampleUndecided
                 subsets = (itertools.combinations(nodes, size) for size in range(len(nodes), -1, -1))
                 return list(map(frozenset, itertools.chain.from_iterable(subsets))), True
         if name not in self._types:
             raise SampleUndecided
         return range(self._types[name].cardinality), True
+
+
+def _boundary_sets(size: int) -> list[frozenset[int]]:
+    """Return sets of `size` nodes that are nearly all nodes or about half of them, taken from either end."""
+    lengths = (size, size - 1, size - 2, size // 2 + 1, size // 2)
+    return [frozenset(nodes) for length in lengths for nodes in (range(length), range(size - length, size))]
 
 
 def _is_enumerable(kind: Type) -> bool:
