@@ -65,6 +65,7 @@ class Protocol(Model):
     pre_vote = Param(False, doc="poll the voters before an election (9.6)")
 
     Role = Role
+    Membership = Membership
     Server = Node(servers)
     Value = Node(values)
     Term = Int(0, max_term)
@@ -595,9 +596,12 @@ class Protocol(Model):
     @action(i=Server)
     def retire(self, i):
         """A leader that has removed itself steps down once the removal is committed."""
-        require(self.membership != Membership.FIXED)
-        require(self.role[i] == Role.LEADER and not self.is_voter(i, i) and self.is_config_committed(i))
+        require(self.membership != Membership.FIXED and self.role[i] == Role.LEADER and self.may_retire(i))
         self.become(i, Role.FOLLOWER)
+
+    def may_retire(self, i):
+        """Return True if the server knows that its removal is committed."""
+        return not self.is_voter(i, i) and self.is_config_committed(i)
 
     # -- 4.2.3: Disruptive servers
 
@@ -704,10 +708,14 @@ class Protocol(Model):
     def leader_time_out(self, i):
         """A leader steps down if an election timeout elapses without responses from a quorum."""
         require(self.check_quorum and self.role[i] == Role.LEADER)
-        if self.is_quorum(i, self.responsive[i] | {i}):
+        if self.hears_quorum(i):
             self.responsive[i] = set()
         else:
             self.become(i, Role.FOLLOWER)
+
+    def hears_quorum(self, i):
+        """Return True if a quorum has responded since the leader's last timeout."""
+        return self.is_quorum(i, self.responsive[i] | {i})
 
     # -- 6.4: Read-only queries
 
