@@ -1,7 +1,7 @@
 """The liveness properties of `raft-full`. They apply to the stable period of `raft_full.progress`.
 
-Each has the form "again and again, the goal is reached or no majority is up". A counterexample is therefore an execution
-in which a majority stays up, and the goal is never reached again.
+Each has the form "again and again, the goal is reached or no majority is up". A counterexample is therefore an
+execution in which a majority stays up, and the goal is never reached again.
 """
 
 from __future__ import annotations
@@ -75,17 +75,14 @@ def has_majority(m: Any) -> bool:
     Servers may disagree about the configuration. Those of the leaders and of the most up-to-date logs count.
     """
     up = {i for i in m.Server if i not in m.down}
-    return (
-        m.is_stable
-        and len(up) > 0
-        and all(has_quorum_up(m, i) for i in up if is_leader(m, i) or all(log_rank(m, j) <= log_rank(m, i) for j in up))
-    )
+    behind = {i for i in up for j in up if log_rank(m, i) < log_rank(m, j)}
+    stranded = {i for i in up if not has_quorum_up(m, i)}
+    return m.is_stable and len(up) > 0 and all(i in behind and not is_leader(m, i) for i in stranded)
 
 
 def log_rank(m: Any, i: Any) -> tuple[int, int]:
     """Return the last term and the last index of a log. The more up-to-date log has the greater pair (3.6.1)."""
-    n = len(m.log[i])
-    return (m.log[i][n - 1].term if n > 0 else 0, n)
+    return (max((entry.term for entry in m.log[i]), default=0), len(m.log[i]))
 
 
 def has_replicated_new_entry(m: Any, i: Any) -> bool:
@@ -96,6 +93,6 @@ def has_replicated_new_entry(m: Any, i: Any) -> bool:
 
 
 def has_final_config(m: Any, i: Any) -> bool:
-    """Return True for a leader that has committed its whole log, and is a voter of a configuration that is not joint."""
+    """Return True for a leader that has committed its whole log, and votes in a configuration that is not joint."""
     config = m.config[i]
     return is_leader(m, i) and m.commit_index[i] == len(m.log[i]) and i in config.voters and not config.outgoing

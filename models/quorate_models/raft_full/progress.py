@@ -3,7 +3,7 @@
 An execution has two periods. In the first, anything can happen, up to `fault_terms` terms and `fault_entries` entries.
 `stabilize` starts the second, which has the timing that Raft needs for availability (3.9):
 
-* Messages arrive at once. Servers that are down stay down, and no other server crashes.
+* Messages arrive at once. Servers that have shut down stay down, and no other server crashes.
 * A server times out only if it has no working leader, and every election in progress has asked all its voters.
 * Servers take turns at timing out, which represents randomized timeouts. They need at most `rounds` turns each.
 
@@ -26,7 +26,7 @@ class Progress(Protocol):
     fault_entries = Param(1, minimum=0, doc="entries per log before the network becomes reliable")
     rounds = Param(3, minimum=1, maximum=16, doc="timeouts per server that an election may take")
     max_term = Bound(15, minimum=1, doc="highest term, including the recovery")
-    max_log = Bound(2, minimum=0, doc="entries per log, including the recovery")
+    max_log = Bound(3, minimum=0, doc="entries per log, including the recovery")
     late = Bound(0, minimum=0, doc="messages that are delayed at the same time, until the network becomes reliable")
 
     # Unlike `loss=True`, the handler `lose` can be switched off.
@@ -69,14 +69,15 @@ class Progress(Protocol):
             "handle_pre_vote",
             "handle_pre_vote_reply",
         ),
-        strong("request_vote", "request_pre_vote", per=("i", "j")),
-        strong("append_entries", "install_snapshot", per=("i", "j")),
-        strong("heartbeat", per=("i", "j")),
+        strong("append_entries", "install_snapshot", per="j"),
+        strong("heartbeat", per="j"),
         strong("timeout_now"),
         strong("leader_time_out", per="i"),
         # These can happen only finitely often in the stable period, so none can starve another.
         strong(
             "time_out",
+            "request_vote",
+            "request_pre_vote",
             "miss_heartbeats",
             "client_request",
             "advance_commit_index",
@@ -94,28 +95,31 @@ class Progress(Protocol):
 
     diagram_variables = ["current_term", "role", "log", "commit_index"]
 
-    @action(down=Set(Protocol.Server))
-    def stabilize(self, down):
-        """The last late message has arrived or is lost, and these servers crash for good."""
-        require(not self.is_stable and len(self.network) == 0)
-        self.is_stable = True
-        self.down = down
-        for i in down:
-            self.shut_down(i)
-        # Without a majority, only CheckQuorum promises anything.
-        require(progress.has_majority(self) or self.check_quorum)
-
+    @action(i=Protocol.Server)
     def shut_down(self, i):
-        """Erase a server that never returns, so that states which differ only in that server are equal."""
+        """A server crashes for good, just before the stable period. Erasing its state makes the search smaller."""
+        require(not self.is_stable and len(self.network) == 0 and i not in self.down)
+        self.down.add(i)
         self.disk_term[i] = 0
         self.disk_vote[i] = None
         self.disk_index[i] = 0
         self.snapshot_index[i] = 0
         self.restart(i)
 
+    @action()
+    def stabilize(self):
+        """The last late message has arrived or is lost, and the network becomes reliable."""
+        require(not self.is_stable and len(self.network) == 0)
+        self.is_stable = True
+        # Without a majority, only CheckQuorum promises anything.
+        require(progress.has_majority(self) or self.check_quorum)
+
     def wait_for_network(self):
-        """Guard an action until the messages that are not late have arrived."""
-        require(len(self.network) <= (0 if self.is_stable else self.late))
+        """Guard an action until the messages that are not late have arrived. Every action but a handler calls this."""
+        if self.is_stable:
+            require(len(self.network) == 0)
+        else:
+            require(len(self.network) <= self.late and not self.down)
 
     def only_during_faults(self):
         """Guard an action that the stable period does not have."""
@@ -128,11 +132,24 @@ class Progress(Protocol):
         """Send a message, unless its receiver is down."""
         if isinstance(m, self.Request):
             self.wait_for_network()
-            is_timed = self.role[m.src] != Role.LEADER or self.check_quorum
-            if self.is_stable and is_timed and not isinstance(m, self.TimeoutNow):
-                self.contacted[m.src].add(m.dst)
+            if self.is_stable and not isinstance(m, self.TimeoutNow):
+                self.schedule_call(m.src, m.dst)
         if m.dst not in self.down:
             super().send(m)
+
+    def schedule_call(self, i, j):
+        """Guard and record a request of the stable period.
+
+        A candidate asks each voter once. Of two leaders, the older one calls first, until it is deposed. Fairness per
+        receiver then suffices, and unlike fairness per pair of servers it permits symmetry reduction.
+        """
+        if self.role[i] == Role.LEADER:
+            callers = {k for k in self.Server if self.role[k] == Role.LEADER and self.is_peer(k, j)}
+            require(all(self.current_term[i] <= self.current_term[k] for k in callers))
+        else:
+            require(j not in self.contacted[i])
+        if self.role[i] != Role.LEADER or self.check_quorum:
+            self.contacted[i].add(j)
 
     def duplicate(self, m):
         """The network duplicates a message."""

@@ -22,7 +22,7 @@ class DemandsLongerLog(Progress):
     Source: databendlabs/openraft@a48a3282
     """
 
-    expected = violates(leader_is_elected, found_at={"fault_entries": 2, "max_log": 3})
+    expected = violates(leader_is_elected, found_at={"fault_entries": 2})
 
     def is_up_to_date(self, m):
         """Compare the length even if the candidate's last term is higher (violates 3.6.1)."""
@@ -30,12 +30,12 @@ class DemandsLongerLog(Progress):
 
 
 class WaitsAfterRestart(Progress):
-    """A restarted server waits for a leader instead of campaigning. The reported wait was very long; here it is endless.
+    """A restarted server waits for a leader instead of campaigning. Here, the reported long wait is endless.
 
     Source: databendlabs/openraft@228077a6
     """
 
-    expected = violates(leader_is_elected, found_at={"fault_terms": 1, "crashes": 1})
+    expected = violates(leader_is_elected, found_at={"async_disk": True, "crashes": 1, "fault_terms": 1})
 
     awaits_leader = Set(Progress.Server, init=set())
 
@@ -76,7 +76,7 @@ class ChecksOneHalfOfJointQuorum(Progress):
 
     expected = violates(
         isolated_leader_steps_down,
-        found_at={"servers": 2, "membership": Membership.JOINT, "check_quorum": True, "fault_terms": 1, "max_log": 4},
+        found_at={"servers": 2, "membership": Membership.JOINT, "check_quorum": True, "fault_terms": 1, "max_log": 5},
     )
 
     def hears_quorum(self, i):
@@ -94,7 +94,7 @@ class CommitStopsAtOlderTerm(Progress):
     Source: zhebrak/raftos#30
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_terms": 2})
+    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
 
     def may_commit(self, i, n):
         """Test the first uncommitted entry instead of entry n (violates 3.6.2)."""
@@ -107,7 +107,7 @@ class NeverStepsBack(Progress):
     Source: the rule of section 3.5
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_terms": 2})
+    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
 
     def decrement_next_index(self, i, j, follower_last):
         """Keep nextIndex."""
@@ -119,7 +119,7 @@ class HeartbeatUndoesBacktracking(Progress):
     Source: microsoft/CCF#3723
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_terms": 2})
+    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
 
     @action(i=Progress.Server, j=Progress.Server)
     def heartbeat_timer(self, i, j):
@@ -179,7 +179,7 @@ class RejectsConflictingSnapshot(Progress):
 
 # -- Membership changes
 
-TWO_SERVERS = {"servers": 2, "membership": Membership.SINGLE, "fault_terms": 1, "fault_entries": 2, "max_log": 5}
+TWO_SERVERS = {"servers": 2, "membership": Membership.SINGLE, "fault_terms": 1, "fault_entries": 2, "max_log": 6}
 
 
 class RepeatedAddBlocksChanges(Progress):
@@ -253,7 +253,7 @@ class TransferOutlivesLeadership(Progress):
     Source: hashicorp/raft#696
     """
 
-    expected = violates(new_entry_is_committed, found_at={"transfer": True, "fault_terms": 1, "max_log": 3})
+    expected = violates(new_entry_is_committed, found_at={"transfer": True, "check_quorum": True, "fault_terms": 1})
 
     is_transferring = Map(Progress.Server, Bool(), init=False)
 
@@ -278,9 +278,7 @@ class RefusesTransferTarget(Progress):
     Source: etcd-io/raft@36d7d43
     """
 
-    expected = violates(
-        transfer_finishes, found_at={"transfer": True, "check_quorum": True, "fault_terms": 0, "max_log": 3}
-    )
+    expected = violates(transfer_finishes, found_at={"transfer": True, "check_quorum": True, "fault_terms": 0})
 
     def is_disruptive(self, m):
         """Ignore the permission to disrupt the leader (violates 4.2.3)."""

@@ -44,6 +44,9 @@ from quorate.search.liveness.mapped_states import MappingFailure
 from quorate.search.liveness.quotient import QuotientGraph
 from quorate.search.liveness.refinement import RefinementChecker
 
+STATE_COST = 20
+"""The cost of a state in one search for fair cycles, in edge visits. Every round passes over all states."""
+
 
 class LivenessChecker:
     """A checker for the temporal properties of a model, on the states that a search has explored. `cuts` are the bounds
@@ -228,4 +231,4 @@ class LivenessChecker:
         # On a quotient graph, a per-node constraint visits each edge once for every node.
         permutations = query.graph.permutations
         visits = 1 if permutations is None else permutations.orders.shape[1]
-        return FairnessOracle(holds, visits * query.graph.edge_count)
+        return FairnessOracle(holds, visits * (query.graph.edge_count + STATE_COST * query.graph.state_count))
