@@ -30,6 +30,7 @@ SLOW = {
     "raft-reads:AnswersAlone",
     "raft:CommitsOlderTerms",
     "paxos-roles:CountsStalePromises",
+    *(name for name in VARIANTS if name.startswith("raft-full:")),
 }
 """Variants whose bug takes seconds to find. Other variants of the same protocols are searched in every test run."""
 SMALLER = {entry["model"] for entry in EXPECTED if CHECKED[entry["size"]]}

@@ -5,7 +5,8 @@ An execution has two periods. In the first, anything can happen, up to `fault_te
 
 * Messages arrive at once. Servers that have shut down stay down, and no other server crashes.
 * A server times out only if it has no working leader, and every election in progress has asked all its voters.
-* Servers take turns at timing out, which represents randomized timeouts. They need at most `rounds` turns each.
+* Each server in turn has the shortest timeout, for `attempts` elections in a row. Randomized timeouts eventually give
+  every server such a streak.
 
 `max_term` and `max_log` only leave room for the recovery. If they are too low, the verdict is inconclusive.
 """
@@ -24,7 +25,7 @@ class Progress(Protocol):
 
     fault_terms = Param(2, minimum=0, doc="highest term before the network becomes reliable")
     fault_entries = Param(1, minimum=0, doc="entries per log before the network becomes reliable")
-    rounds = Param(3, minimum=1, maximum=16, doc="timeouts per server that an election may take")
+    attempts = Param(3, minimum=1, maximum=16, doc="elections in a row that a server may need in order to win")
     max_term = Bound(15, minimum=1, doc="highest term, including the recovery")
     max_log = Bound(3, minimum=0, doc="entries per log, including the recovery")
     late = Bound(0, minimum=0, doc="messages that are delayed at the same time, until the network becomes reliable")
@@ -36,8 +37,9 @@ class Progress(Protocol):
     down = Set(Protocol.Server, init=set())
     # The servers that each server has called since its election timer started
     contacted = Map(Protocol.Server, Set(Protocol.Server), init=set())
-    # The current round of timeouts, and the servers that have had their turn in it
-    round = Int(1, rounds, init=1)
+    # The server whose turn it is to time out, how often it has done so, and all servers that have had a turn
+    turn = Option(Protocol.Server, init=None)
+    attempted = Int(0, attempts, init=0)
     timed_out = Set(Protocol.Server, init=set())
     # The leaders that have accepted a new command in the stable period
     has_new_entry = Set(Protocol.Server, init=set())
@@ -189,13 +191,19 @@ class Progress(Protocol):
         return not self.hears_leader[i] and (has_asked_all or not is_campaigning)
 
     def take_turn(self, i):
-        """Let a server time out again only after all the others that may."""
-        if i in self.timed_out:
-            rivals = {j for j in self.Server if j not in self.down and self.may_campaign(j) and not self.is_led(j)}
-            require(rivals <= self.timed_out and self.round < self.rounds)
-            self.round += 1
-            self.timed_out = set()
-        self.timed_out.add(i)
+        """Count a timeout of the server whose turn it is. Another server's turn starts when that one cannot go on."""
+        if self.turn != i:
+            require(i not in self.timed_out and self.is_turn_over())
+            self.turn = i
+            self.attempted = 0
+            self.timed_out.add(i)
+        require(self.attempted < self.attempts)
+        self.attempted += 1
+
+    def is_turn_over(self):
+        """Return True unless the server whose turn it is can time out again."""
+        i = self.turn
+        return i is None or self.attempted == self.attempts or self.is_led(i) or not self.may_campaign(i)
 
     def start_election(self, i):
         """Start a new term, within the bound of the period of faults."""
@@ -236,8 +244,9 @@ class Progress(Protocol):
         if self.is_stable:
             require(i not in self.has_new_entry and self.is_established(i))
             self.has_new_entry.add(i)
-            # The election has succeeded, so a later one starts with a new round.
-            self.round = 1
+            # The election has succeeded, so every server gets another turn in a later one.
+            self.turn = None
+            self.attempted = 0
             self.timed_out = set()
         super().client_request(i, v)
 

@@ -94,7 +94,7 @@ class CommitStopsAtOlderTerm(Progress):
     Source: zhebrak/raftos#30
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2})
 
     def may_commit(self, i, n):
         """Test the first uncommitted entry instead of entry n (violates 3.6.2)."""
@@ -107,7 +107,7 @@ class NeverStepsBack(Progress):
     Source: the rule of section 3.5
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2})
 
     def decrement_next_index(self, i, j, follower_last):
         """Keep nextIndex."""
@@ -119,7 +119,7 @@ class HeartbeatUndoesBacktracking(Progress):
     Source: microsoft/CCF#3723
     """
 
-    expected = violates(new_entry_is_committed, found_at={"fault_entries": 1})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2})
 
     @action(i=Progress.Server, j=Progress.Server)
     def heartbeat_timer(self, i, j):

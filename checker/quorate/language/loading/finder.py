@@ -152,14 +152,30 @@ def find_variants(model: type[Model]) -> list[type[Model]]:
     """Return a model's deliberately broken variants: the subclasses that declare an `expected` result.
 
     Those in the model's module come first, in source order, then those that its enclosing packages export. A variant
-    belongs only to its nearest base class that is not a variant.
+    belongs only to its nearest base class that is not a variant. A package that is installed as a single model lends
+    that model all the variants that it exports, since they would otherwise be listed nowhere.
     """
     parts = model.__module__.split(".")
     packages = [".".join(parts[:length]) for length in range(len(parts) - 1, 0, -1)]
     candidates = _models_in(sys.modules[model.__module__]) if model.__module__ in sys.modules else []
     for package in filter(sys.modules.__contains__, packages):
         candidates += [c for c in vars(sys.modules[package]).values() if isinstance(c, type) and issubclass(c, model)]
-    return [c for c in dict.fromkeys(candidates) if c is not model and issubclass(c, model) and _base_model(c) is model]
+    own = [c for c in candidates if c is not model and issubclass(c, model) and _base_model(c) is model]
+    return list(dict.fromkeys([*own, *_variants_of_whole_package(model)]))
+
+
+def _variants_of_whole_package(model: type[Model]) -> list[type[Model]]:
+    """Return the variants that the model's package exports, if this is the only model installed from that package."""
+    from quorate.language.model import Model
+
+    name = model.__module__.rpartition(".")[0]
+    package = sys.modules.get(name)
+    if package is None:
+        return []
+    if [entry.attr for entry in _entry_points().values() if entry.module == name] != [model.__name__]:
+        return []
+    classes = (value for value in vars(package).values() if isinstance(value, type) and issubclass(value, Model))
+    return [variant for variant in classes if variant.expected is not None and variant is not model]
 
 
 def _base_model(variant: type[Model]) -> type[Model] | None:
