@@ -186,6 +186,51 @@ def test_false_claims_about_majorities_are_not_proved():
     assert not proved(FalseNeighbors(), query_time=0.5)
 
 
+class StoredCount(Servers):
+    voters = Set(Servers.Server, init=set())
+    votes = Set(Servers.Server, init=set())
+    count = Int(0, Servers.servers, init=0)
+    won = Bool(init=False)
+
+    @init(voters=Set(Servers.Server))
+    def start(self, voters):
+        self.voters = voters
+
+    @action(j=Servers.Server)
+    def vote(self, j):
+        require(j in self.voters and j not in self.votes)
+        self.votes.add(j)
+        self.count += 1
+
+    @action
+    def win(self):
+        require(self.count >= self.servers // 2 + 1)
+        self.won = True
+
+    @invariant
+    def counted(self):
+        return self.count == len(self.votes & self.voters)
+
+    @invariant
+    def winner_has_majority(self):
+        return not self.won or is_majority(self.votes, self.voters)
+
+    @invariant
+    def winner_has_half(self):
+        return not self.won or 2 * len(self.votes & self.voters) >= len(self.voters)
+
+
+class StoredTie(StoredCount):
+    def win(self):
+        require(2 * self.count >= self.servers)
+        self.won = True
+
+
+def test_a_majority_follows_from_arithmetic_on_a_stored_count():
+    assert proved(StoredCount(), query_time=5) == {"counted", "winner_has_majority", "winner_has_half"}
+    assert proved(StoredTie()) == {"counted", "winner_has_half"}
+
+
 @pytest.mark.parametrize("size", [1, 2, 3])
 def test_the_axioms_hold_for_all_sets(size):
     solver, model = solver_for(Elect()), Elect(servers=size)

@@ -111,7 +111,9 @@ class LivenessSolver(ParameterizedSolver):
             return frozenset()
         used_before = self.rlimit_used
         query = Query("step", -1, seconds=self.query_time)
-        answer = self._refute(list(claims), facts, query, time.perf_counter(), share=share)
+        start = time.perf_counter()
+        answer = self._refute(list(claims), facts, query, start, share=share)
+        answer = self._retry_with_counts(answer, claims, facts, query, start, share)
         self._charge_query(answer, used_before)
         return frozenset(answer.core) if answer.status == "yes" else None
 

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator
 from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.cardinality import Count, CountExpr, HalvedCount, as_node_count
+from quorate.analyses.prove.parameterized.cardinality import Count, CountExpr, HalvedCount, as_node_count, count_to_term
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.values import fresh_var, substitute
-from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
+from quorate.analyses.prove.parameterized.values import free_variables, fresh_var, substitute
+from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_, to_z3_bool
 
 
 def compare_as_majority(theory: ModelTheory, operator: str, a: Count, b: Count) -> BoolTerm | None:
@@ -40,7 +41,22 @@ def _exceeds(theory: ModelTheory, a: Count, b: Count) -> BoolTerm | None:
         return _negate(_exceeds(theory, b.plus(1), a))
     if (a.factor, b.factor) != (2, 1) or a.offset - b.offset not in (0, 1):
         return None
-    return _encode_majority(theory, a, b, allows_tie=a.offset > b.offset)
+    test = _encode_majority(theory, a, b, allows_tie=a.offset > b.offset)
+    if test is not None and _is_closed(a) and _is_closed(b):
+        # Built on demand, because each sum adds axioms.
+        theory.define_by_counting(test, functools.cache(lambda: _counting_axiom(theory, test, a, b)))
+    return test
+
+
+def _counting_axiom(theory: ModelTheory, test: Any, a: CountExpr, b: CountExpr) -> Any:
+    """Return the axiom that the test for a majority is equivalent to `a > b` on abstract sums."""
+    return test == to_z3_bool(int_lt(count_to_term(theory, b), count_to_term(theory, a)))
+
+
+def _is_closed(count: CountExpr) -> bool:
+    """Return True if a count of nodes depends on no outer bound variable, and so can be an integer constant."""
+    [([node], guard, _)] = count.groups
+    return all(variable.eq(node) for variable in free_variables(guard))
 
 
 def _negate(formula: BoolTerm | None) -> BoolTerm | None:

@@ -189,7 +189,8 @@ class ParameterizedSolver:
         if self.properties[query.goal].is_step_invariant:
             return QueryAnswer("yes", 0.0)
         for init in self.initial_steps:
-            answer = self._refute([init.enabled, not_(self.encode_property(query.goal, init.after))], {}, query, start)
+            claims = [init.enabled, not_(self.encode_property(query.goal, init.after))]
+            answer = self._retry_with_counts(self._refute(claims, {}, query, start), claims, {}, query, start)
             if answer.status != "yes":
                 return answer
         return QueryAnswer("yes", time.perf_counter() - start)
@@ -210,7 +211,23 @@ class ParameterizedSolver:
             answer = self._refute_with_retries([transition.enabled, violated], assumed, attempt, start, budget)
             if answer.status == "yes":
                 break
-        return answer
+        return self._retry_with_counts(answer, [transition.enabled, violated], assumed, query, start)
+
+    def _retry_with_counts(
+        self,
+        answer: QueryAnswer,
+        claims: Sequence[BoolTerm],
+        assumed: Mapping[int, BoolTerm],
+        query: Query,
+        start: float,
+        share: float = 1.0,
+    ) -> QueryAnswer:
+        """Unless `answer` refutes `claims`, try again with the arithmetic meaning of their majorities. A proof needs it
+        to relate a majority to a number, such as a stored count of votes."""
+        if answer.status == "yes" or not (axioms := self.theory.counting_axioms(claims, assumed.values())):
+            return answer
+        retry = self._refute([*claims, *axioms], assumed, query, start, share=share)
+        return retry if retry.status == "yes" else dataclasses.replace(answer, seconds=retry.seconds)
 
     def _refute_with_retries(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float
@@ -291,7 +308,8 @@ class ParameterizedSolver:
                 answer = self._refute([fails], subset, exact, start, quick=True, share=2 * NO_FAILURE_BUDGET)
                 if answer.status == "yes":
                     return answer
-        return self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
+        answer = self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
+        return self._retry_with_counts(answer, [fails], assumed, query, start, NO_FAILURE_BUDGET)
 
     def _hypothesis_groups(self, ranked: Sequence[int], available: Container[int]) -> Iterator[Sequence[int]]:
         """Yield the sets of hypotheses to try: none, each of `ranked` alone, each with the lemmas that it `uses`, and

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 import z3
@@ -19,6 +19,7 @@ from quorate.analyses.prove.parameterized.values import (
     for_all_triggered,
     free_variables,
     fresh_var,
+    subterms,
     to_term,
 )
 from quorate.language.types import NodeType
@@ -35,12 +36,35 @@ class ModelTheory(EncodingRegistry):
         self._quorums: dict[tuple[NodeType, int], tuple[IntTerm, Any, Any]] = {}
         self.set_sorts: dict[NodeType, NodeSets] = {}
         """The sort of node sets of each node type for which a formula tests a majority of a set."""
+        self._counting: dict[int, tuple[Any, list[Callable[[], Any]]]] = {}
+        """Each `majority` atom that depends on no bound variable, with builders of its counting axioms, by z3 id."""
 
     def node_sets(self, node: NodeType) -> NodeSets:
         """Return the sort of the sets of `node`, and declare it on first use."""
         if node not in self.set_sorts:
             self.set_sorts[node] = NodeSets(self, node)
         return self.set_sorts[node]
+
+    def define_by_counting(self, test: Any, build_axiom: Callable[[], Any]) -> None:
+        """Record how to relate a `majority` atom, or its negation, to the sizes of its sets."""
+        atom = test.arg(0) if z3.is_not(test) else test
+        self._counting.setdefault(atom.get_id(), (atom, []))[1].append(build_axiom)
+
+    def counting_axioms(self, claims: Sequence[BoolTerm], hypotheses: Iterable[BoolTerm]) -> list[Any]:
+        """Return the axioms that relate the majorities in a query to arithmetic. Return none if a majority in `claims`
+        depends on a bound variable, because arithmetic cannot express it."""
+        majorities = {sets.majority.name() for sets in self.set_sorts.values()}
+
+        def atoms(formulas: Iterable[BoolTerm]) -> list[int]:
+            terms = subterms(*(formula for formula in formulas if majorities & self.symbols_of(formula).names))
+            return [term.get_id() for term in terms if z3.is_app(term) and term.decl().name() in majorities]
+
+        claimed = atoms(claims)
+        if not self._counting.keys() >= set(claimed):
+            return []
+        closed = (self._counting[atom] for atom in (*claimed, *atoms(hypotheses)) if atom in self._counting)
+        axioms = [build() for _, builders in closed for build in builders]
+        return list({axiom.get_id(): axiom for axiom in axioms}.values())
 
     def exists_quorum(self, node: NodeType, threshold: IntTerm, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
         """Encode that at least `threshold` nodes satisfy `predicate`: all members of some quorum satisfy it."""
