@@ -15,6 +15,7 @@ from quorate.language.declarations import Declaration, Resolver
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.interpreter import Interpreter
 from quorate.language.late_messages import resolve_late_bound
+from quorate.language.loss_step import check_loss_overrides
 from quorate.language.overrides import rebind_fairness
 from quorate.language.properties.fairness import apply_fairness
 from quorate.language.random_arguments import ProbabilityError
@@ -37,6 +38,7 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
     }
     meta.types = _resolve_types(model, resolver)
     meta.variables = _select_variables(model)
+    check_loss_overrides(model)
     meta.late_bound = resolve_late_bound(model)
     attributes["_interpreter"] = Interpreter(model)
     attributes["_guards"] = {}

@@ -1,5 +1,7 @@
 """The bound `Network(late=N)`, and the search that does not store its transient states. Counts are derived by hand."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate import (
@@ -22,8 +24,14 @@ from quorate import (
     with_faults,
     within,
 )  # fmt: skip
+from quorate.analyses.disk_search.key_mismatch import describe_mismatch
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.prove.parameterized.late_capacity import may_overflow_despite_late
+from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError, LoadError, ParameterError
 from quorate.data.reasons.coverage_warnings import StuckMessages
+from quorate.search.verdicts import is_network_full
 
 
 class Call(Model):
@@ -162,6 +170,108 @@ def test_a_proof_for_any_late_ignores_the_bound():
     proof = prove(Call, for_any=["late", "clients"])
     assert proof.verdict.name == "proved"
     assert not proof.possible_failures
+
+
+class Burst(Call):
+    @action(c=Call.Client)
+    def ask_twice(self, c):
+        require(c in self.done)
+        self.network.send(self.Ask(src=c))
+        self.network.send(self.Ask(src=c))
+
+
+@pytest.mark.slow
+def test_a_proof_for_any_late_does_not_hide_an_overflow():
+    proof = prove(Burst, for_any=["late"], workers=1)
+    assert proof.verdict.name == "violated"
+    assert is_network_full(proof.verdict.trace)
+
+
+def test_sends_are_compared_with_the_capacity_beyond_late():
+    class Senders(Burst):
+        @action(c=Call.Client)
+        def either(self, c):
+            if c in self.done:
+                self.network.send(self.Ask(src=c))
+                return
+            self.network.send(self.Reply(dst=c))
+
+        def maybe_ask(self, c):
+            if c in self.done:
+                self.network.send(self.Ask(src=c))
+                return
+
+        @action(c=Call.Client)
+        def after_return(self, c):
+            self.maybe_ask(c)
+            self.network.send(self.Reply(dst=c))
+
+        @action
+        def broadcast(self):
+            for c in self.Client:
+                self.network.send(self.Ask(src=c))
+
+        @action
+        def first_only(self):
+            for c in self.Client:
+                self.network.send(self.Ask(src=c))
+                break
+
+        @receive(Call.Ask)
+        def off_by_one(self, m):
+            within(len(self.network) <= self.late)
+            self.network.send(m)
+            self.network.send(m)
+
+    build, _ = parameterize_build(ModelBuild(with_faults(Senders, duplication=1)()), ("late", "clients"))
+    system = build.system(())
+    overflowing = {
+        action.name
+        for action in system.actions
+        if may_overflow_despite_late(build.model, [replace(system, actions=(action,))], "network", ["late"])
+    }
+    assert overflowing == {"ask_twice", "after_return", "broadcast", "off_by_one"}
+
+
+def test_the_resume_key_depends_on_a_literal_late():
+    def key(limit):
+        class Edited(OneShot):
+            network = Network(OneShot.Ping, duplicates=False, capacity=2, late=limit)
+
+        return compute_resume_key(Edited(), ModelBuild(Edited()).system(()), (), {})
+
+    assert describe_mismatch(key(0), key(0)) is None
+    assert "was edited" in describe_mismatch(key(0), key(1))
+    assert "was edited" in describe_mismatch(key(0), key(None))
+
+
+def test_the_loss_step_cannot_be_overridden():
+    class Override(Call):
+        def lose_network(self, m):
+            super().lose_network(m)
+
+    class Helper(Call):
+        def lose_network(self):
+            self.served = set()
+
+        @action
+        def outage(self):
+            self.lose_network()
+
+    class Predicate(Call):
+        def lose_network(self):
+            return len(self.network) == 0
+
+        properties = [eventually(lose_network)]
+
+    class Reliable(OneShot):
+        def lose_network(self, m):
+            pass
+
+    with pytest.raises(LoadError) as raised:
+        Override()
+    assert "cannot be overridden" in raised.value.diagnostics[0].message
+    assert all(model().initial_states() for model in (Helper, Predicate, Reliable))
 
 
 def test_invalid_declarations_are_refused():

@@ -38,7 +38,11 @@ def compute_resume_key(
             return ""
         received = () if action.message is None else (action.message,)
         body = fingerprints.fingerprint(action.body, types=(*received, *fingerprints.argument_types(action)))
-        return " ".join([body, *(f"{argument} in {source}" for argument, source in action.contents.items())])
+        domains = [f"{argument} in {source}" for argument, source in action.contents.items()]
+        # The bound `late=` guards the action, but is not in its source.
+        bound = model._meta.late_bound
+        guards = [f"late={bound.limit}"] if bound is not None and action.message is None else []
+        return " ".join([body, *domains, *guards])
 
     def property_fingerprints(props: Sequence[Property]) -> list[list[str]]:
         return [[prop.name, f"{prop.kind} {fingerprints.fingerprint(*prop.conditions)}"] for prop in props]

@@ -110,6 +110,7 @@ def _exceeds_in_write(
         return False
     if isinstance(root, Network):
         if grows_with_late(root, theory.params.resolver.free):
+            # `late_capacity.py` checks this capacity.
             return False
         return not_(growth.has_room) if isinstance(write, ir.Update) else True
     declared = _declaration_at(theory, root, write.target.path)

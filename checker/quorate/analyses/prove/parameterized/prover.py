@@ -17,6 +17,7 @@ import z3
 from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
 from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
+from quorate.analyses.prove.parameterized.late_capacity import may_overflow_despite_late
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver, UnsupportedTransaction
 from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
@@ -239,10 +240,11 @@ def _prove_capacities(
     """Extend `safety` by the capacities that a step may exceed, and by the lemmas that rule out the others."""
     invariants = sorted(n for n in prover.proved_properties() if prover.properties[n].kind == "invariant")
     failures, lemmas = list(safety.failures), set(safety.lemmas)
+    systems, free = (solver.system, solver.inits), solver.theory.params.resolver.free
     for failure in capacity_failures(build, solver.system):
         assert failure.variable is not None
         core = None
-        if not prover.stopped():
+        if not prover.stopped() and not may_overflow_despite_late(solver.model, systems, failure.variable, free):
             with suppress(CannotEncode, z3.Z3Exception):
                 core = solver.prove_capacity(failure.variable, invariants, prover.query_time)
         if core is None:
