@@ -3,9 +3,10 @@
 An execution has two periods. In the first, anything can happen, up to `fault_terms` terms and `fault_entries` entries.
 `stabilize` starts the second, which has the timing that Raft needs for availability (3.9):
 
-* Messages arrive at once. Servers that are down stay down, and no other server crashes.
+* Messages arrive at once. Servers that have shut down stay down, and no other server crashes.
 * A server times out only if it has no working leader, and every election in progress has asked all its voters.
-* Servers take turns at timing out, which represents randomized timeouts. They need at most `rounds` turns each.
+* Each server in turn has the shortest timeout, for `attempts` elections in a row. Randomized timeouts eventually give
+  every server such a streak.
 
 `max_term` and `max_log` only leave room for the recovery. If they are too low, the verdict is inconclusive.
 """
@@ -24,9 +25,9 @@ class Progress(Protocol):
 
     fault_terms = Param(2, minimum=0, doc="highest term before the network becomes reliable")
     fault_entries = Param(1, minimum=0, doc="entries per log before the network becomes reliable")
-    rounds = Param(3, minimum=1, maximum=16, doc="timeouts per server that an election may take")
+    attempts = Param(3, minimum=1, maximum=16, doc="elections in a row that a server may need in order to win")
     max_term = Bound(15, minimum=1, doc="highest term, including the recovery")
-    max_log = Bound(2, minimum=0, doc="entries per log, including the recovery")
+    max_log = Bound(3, minimum=0, doc="entries per log, including the recovery")
     late = Bound(0, minimum=0, doc="messages that are delayed at the same time, until the network becomes reliable")
 
     # Unlike `loss=True`, the handler `lose` can be switched off.
@@ -36,8 +37,9 @@ class Progress(Protocol):
     down = Set(Protocol.Server, init=set())
     # The servers that each server has called since its election timer started
     contacted = Map(Protocol.Server, Set(Protocol.Server), init=set())
-    # The current round of timeouts, and the servers that have had their turn in it
-    round = Int(1, rounds, init=1)
+    # The server whose turn it is to time out, how often it has done so, and all servers that have had a turn
+    turn = Option(Protocol.Server, init=None)
+    attempted = Int(0, attempts, init=0)
     timed_out = Set(Protocol.Server, init=set())
     # The leaders that have accepted a new command in the stable period
     has_new_entry = Set(Protocol.Server, init=set())
@@ -69,14 +71,15 @@ class Progress(Protocol):
             "handle_pre_vote",
             "handle_pre_vote_reply",
         ),
-        strong("request_vote", "request_pre_vote", per=("i", "j")),
-        strong("append_entries", "install_snapshot", per=("i", "j")),
-        strong("heartbeat", per=("i", "j")),
+        strong("append_entries", "install_snapshot", per="j"),
+        strong("heartbeat", per="j"),
         strong("timeout_now"),
         strong("leader_time_out", per="i"),
         # These can happen only finitely often in the stable period, so none can starve another.
         strong(
             "time_out",
+            "request_vote",
+            "request_pre_vote",
             "miss_heartbeats",
             "client_request",
             "advance_commit_index",
@@ -94,28 +97,31 @@ class Progress(Protocol):
 
     diagram_variables = ["current_term", "role", "log", "commit_index"]
 
-    @action(down=Set(Protocol.Server))
-    def stabilize(self, down):
-        """The last late message has arrived or is lost, and these servers crash for good."""
-        require(not self.is_stable and len(self.network) == 0)
-        self.is_stable = True
-        self.down = down
-        for i in down:
-            self.shut_down(i)
-        # Without a majority, only CheckQuorum promises anything.
-        require(progress.has_majority(self) or self.check_quorum)
-
+    @action(i=Protocol.Server)
     def shut_down(self, i):
-        """Erase a server that never returns, so that states which differ only in that server are equal."""
+        """A server crashes for good, just before the stable period. Erasing its state makes the search smaller."""
+        require(not self.is_stable and len(self.network) == 0 and i not in self.down)
+        self.down.add(i)
         self.disk_term[i] = 0
         self.disk_vote[i] = None
         self.disk_index[i] = 0
         self.snapshot_index[i] = 0
         self.restart(i)
 
+    @action()
+    def stabilize(self):
+        """The last late message has arrived or is lost, and the network becomes reliable."""
+        require(not self.is_stable and len(self.network) == 0)
+        self.is_stable = True
+        # Without a majority, only CheckQuorum promises anything.
+        require(progress.has_majority(self) or self.check_quorum)
+
     def wait_for_network(self):
-        """Guard an action until the messages that are not late have arrived."""
-        require(len(self.network) <= (0 if self.is_stable else self.late))
+        """Guard an action until the messages that are not late have arrived. Every action but a handler calls this."""
+        if self.is_stable:
+            require(len(self.network) == 0)
+        else:
+            require(len(self.network) <= self.late and not self.down)
 
     def only_during_faults(self):
         """Guard an action that the stable period does not have."""
@@ -128,11 +134,24 @@ class Progress(Protocol):
         """Send a message, unless its receiver is down."""
         if isinstance(m, self.Request):
             self.wait_for_network()
-            is_timed = self.role[m.src] != Role.LEADER or self.check_quorum
-            if self.is_stable and is_timed and not isinstance(m, self.TimeoutNow):
-                self.contacted[m.src].add(m.dst)
+            if self.is_stable and not isinstance(m, self.TimeoutNow):
+                self.schedule_call(m.src, m.dst)
         if m.dst not in self.down:
             super().send(m)
+
+    def schedule_call(self, i, j):
+        """Guard and record a request of the stable period.
+
+        A candidate asks each voter once. Of two leaders, the older one calls first, until it is deposed. Fairness per
+        receiver then suffices, and unlike fairness per pair of servers it permits symmetry reduction.
+        """
+        if self.role[i] == Role.LEADER:
+            callers = {k for k in self.Server if self.role[k] == Role.LEADER and self.is_peer(k, j)}
+            require(all(self.current_term[i] <= self.current_term[k] for k in callers))
+        else:
+            require(j not in self.contacted[i])
+        if self.role[i] != Role.LEADER or self.check_quorum:
+            self.contacted[i].add(j)
 
     def duplicate(self, m):
         """The network duplicates a message."""
@@ -172,13 +191,19 @@ class Progress(Protocol):
         return not self.hears_leader[i] and (has_asked_all or not is_campaigning)
 
     def take_turn(self, i):
-        """Let a server time out again only after all the others that may."""
-        if i in self.timed_out:
-            rivals = {j for j in self.Server if j not in self.down and self.may_campaign(j) and not self.is_led(j)}
-            require(rivals <= self.timed_out and self.round < self.rounds)
-            self.round += 1
-            self.timed_out = set()
-        self.timed_out.add(i)
+        """Count a timeout of the server whose turn it is. Another server's turn starts when that one cannot go on."""
+        if self.turn != i:
+            require(i not in self.timed_out and self.is_turn_over())
+            self.turn = i
+            self.attempted = 0
+            self.timed_out.add(i)
+        require(self.attempted < self.attempts)
+        self.attempted += 1
+
+    def is_turn_over(self):
+        """Return True unless the server whose turn it is can time out again."""
+        i = self.turn
+        return i is None or self.attempted == self.attempts or self.is_led(i) or not self.may_campaign(i)
 
     def start_election(self, i):
         """Start a new term, within the bound of the period of faults."""
@@ -219,8 +244,9 @@ class Progress(Protocol):
         if self.is_stable:
             require(i not in self.has_new_entry and self.is_established(i))
             self.has_new_entry.add(i)
-            # The election has succeeded, so a later one starts with a new round.
-            self.round = 1
+            # The election has succeeded, so every server gets another turn in a later one.
+            self.turn = None
+            self.attempted = 0
             self.timed_out = set()
         super().client_request(i, v)
 
