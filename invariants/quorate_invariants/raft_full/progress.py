@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import always_eventually, reachable
+from quorate import always_eventually, milestone, reachable
 from quorate_invariants.raft_full.safety import is_quorum
 
 
@@ -69,6 +69,7 @@ def has_quorum_up(m: Any, i: Any) -> bool:
     return is_quorum(m.config[i], {j for j in m.Server if j not in m.down})
 
 
+@milestone("stable with a majority up")
 def has_majority(m: Any) -> bool:
     """Return True in the stable period if a majority is up.
 

@@ -153,25 +153,25 @@ def minimize_fairness(constraints: FairnessMap, holds: Callable[[FairnessMap], b
     return required
 
 
-def find_missing_fairness(
-    label_ranges: tuple[LabelRange, ...],
-    system: ir.System,
-    declared: FairnessMap,
-    candidates: tuple[str, ...],
-    holds: FairnessOracle,
-) -> FairnessMap | None:
-    """Return minimal extra fairness on `candidates` that makes a property hold, or None if none is found. Start with
-    the strongest fairness on all candidates, drop unneeded actions, then weaken each remaining constraint."""
+def strongest_fairness(
+    label_ranges: tuple[LabelRange, ...], system: ir.System, candidates: tuple[str, ...]
+) -> FairnessMap:
+    """Return strong fairness for each of the `candidates`, separately for every combination of its arguments."""
     arguments: dict[str, tuple[str, ...]] = {}
     for number, label in enumerate(label_ranges):
         names = tuple(system.actions[number].choices[position].name for position, size in label.digits if size > 1)
         arguments.setdefault(label.action, names)
-    strongest: FairnessMap = {name: FairnessConstraint("strong", arguments[name]) for name in candidates}
+    return {name: FairnessConstraint("strong", arguments[name]) for name in candidates}
+
+
+def find_missing_fairness(declared: FairnessMap, strongest: FairnessMap, holds: FairnessOracle) -> FairnessMap | None:
+    """Return minimal extra fairness that makes a property hold, or None if none is found. Start with the `strongest`
+    fairness, drop unneeded actions, then weaken each remaining constraint."""
     if not strongest or not holds({**declared, **strongest}):
         return None
     minimal = dict(minimize_fairness(strongest, lambda fewer: holds({**declared, **fewer})))
     for name in minimal:
-        for weaker in stronger_constraints(declared.get(name, FairnessConstraint()), arguments[name]):
+        for weaker in stronger_constraints(declared.get(name, FairnessConstraint()), strongest[name].per):
             if holds({**declared, **minimal, name: weaker}):
                 minimal[name] = weaker
                 break

@@ -35,6 +35,7 @@ from quorate.search.liveness.fairness import (
     fairness_arguments,
     find_missing_fairness,
     minimize_fairness,
+    strongest_fairness,
 )
 from quorate.search.liveness.fairness_advice import suggest_fairness_edits
 from quorate.search.liveness.graph import StateMask, TransitionGraph
@@ -176,7 +177,8 @@ class LivenessChecker:
     def _lasso_counterexample(self, prop: Property, query: FairCycleQuery, fair: StateMask) -> Trace:
         lasso = self._shortest_lasso(query, fair)
         trace = self.replay.lasso_trace(prop, lasso)
-        return replace(trace, reasons=(*trace.reasons, *map(describe_note, self._fairness_hints(prop, query, lasso))))
+        hints = self._fairness_hints(prop, query, lasso, fair)
+        return replace(trace, reasons=(*trace.reasons, *map(describe_note, hints)))
 
     def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
         """Return a lasso with the shortest possible prefix, breaking ties by the length of the cycle."""
@@ -194,7 +196,7 @@ class LivenessChecker:
             return ((int(np.argmax(goal)),),)
         return shortest_paths(query.graph, query.roots, query.inside, goal)
 
-    def _fairness_hints(self, prop: Property, query: FairCycleQuery, lasso: Lasso) -> list[TraceNote]:
+    def _fairness_hints(self, prop: Property, query: FairCycleQuery, lasso: Lasso, fair: StateMask) -> list[TraceNote]:
         """Return notes on the steps that the cycle starves and the fairness that would make the property hold."""
         note = self.replay.describe_starvation(lasso)
         notes: list[TraceNote] = [] if note is None else [note]
@@ -209,7 +211,12 @@ class LivenessChecker:
         candidates = tuple(
             action.name for action in self.model._meta.actions if action.kind != "init" and action.name not in faults
         )
-        missing = find_missing_fairness(graph.label_ranges, self.system, self.constraints, candidates, oracle)
+        strongest = strongest_fairness(graph.label_ranges, self.system, candidates)
+        # A cycle that survives the strongest fairness is much cheaper to find among the states of the known cycles.
+        on_known_cycles = self._fairness_oracle(replace(query, inside=fair))
+        if not on_known_cycles({**self.constraints, **strongest}):
+            return [*notes, FailsUnderAnyFairness()] if on_known_cycles.budget >= 0 else notes
+        missing = find_missing_fairness(self.constraints, strongest, oracle)
         if missing is None:
             # If the oracle ran out of budget, the answer is unknown.
             return [*notes, FailsUnderAnyFairness()] if oracle.budget >= 0 else notes
