@@ -71,12 +71,18 @@ class ClassMetadata:
         listed: list[Any] = list(declared) if isinstance(declared, list | tuple) else [declared]
         decorators = "a property decorator such as @invariant" if attribute == "properties" else "@invariant"
         for entry in listed:
-            if not isinstance(entry, Property) or (attribute == "lemmas" and entry.kind != "invariant"):
+            if not isinstance(entry, Property) or (attribute == "lemmas" and not self._may_be_in_lemmas(entry)):
                 label = getattr(entry, "__name__", None) or getattr(entry, "name", repr(entry))
                 noun = "a property" if attribute == "properties" else "an invariant"
                 message = f"{self.cls.__name__}.{attribute} lists {label}, which is not {noun}"
                 raise error_at(self.cls, "Q008", message, attribute, f"decorate it with {decorators}")
         return [rebind_property(self.cls, prop) for prop in listed]
+
+    def _may_be_in_lemmas(self, prop: Property) -> bool:
+        """Return True for an invariant, and for a copy that gives `uses` to one of the model's step invariants."""
+        if prop.kind == "step_invariant" and prop.uses is not None:
+            return rebind_property(self.cls, prop) in ClassMetadata.model_properties(self)
+        return prop.kind == "invariant"
 
     def _attribute_properties(self) -> list[Property]:
         """Return the properties that are declared as class attributes."""

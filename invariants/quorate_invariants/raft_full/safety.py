@@ -60,6 +60,7 @@ def state_machine_safety(m: Any) -> bool:
     servers_follow_leaders = all(
         any(m.commit_index[i] <= m.committed[t] and agree(m.log[i], m.leader_log[t], m.commit_index[i]) for t in m.Term)
         for i in m.Server
+        if m.commit_index[i] > 0
     )
     return servers_follow_leaders and all(
         agree(m.leader_log[t], m.leader_log[u], min(m.committed[t], m.committed[u]))

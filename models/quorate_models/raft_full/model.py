@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from quorate_models.raft_full.safety import Safety
+from quorate_models.raft_full.history import ProofHistory
 
 
-class RaftFull(Safety):
+class RaftFull(ProofHistory):
     """Raft as it is deployed: every request and reply can be delayed, lost, duplicated and reordered.
 
     Parameters switch on asynchronous disks, leadership transfer, membership changes, learners, snapshots, CheckQuorum,

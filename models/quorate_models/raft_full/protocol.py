@@ -65,6 +65,7 @@ class Protocol(Model):
     pre_vote = Param(False, doc="poll the voters before an election (9.6)")
 
     Role = Role
+    Membership = Membership
     Server = Node(servers)
     Value = Node(values)
     Term = Int(0, max_term)

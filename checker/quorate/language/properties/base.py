@@ -181,14 +181,15 @@ def invariant(
     """Declare an invariant: the decorated method must return True in every reachable state.
 
     `uses` lists the invariants and lemmas, or their names, that its induction step needs. The prover first assumes only
-    those and the invariant itself. Given an existing invariant, return an equal one with these `uses`.
+    those and the invariant itself. Given an existing invariant or step invariant, return an equal one with these
+    `uses`.
     """
     if predicate is None and uses is None:
         raise DeclarationError("Q011", "@invariant takes no parentheses without `uses`", "write @invariant")
     used = None if uses is None else _validate_uses(uses)
     if predicate is None:
         return lambda function: invariant(function, uses=used)
-    if used is not None and isinstance(predicate, Property) and predicate.kind == "invariant":
+    if used is not None and isinstance(predicate, Property) and predicate.kind in ("invariant", "step_invariant"):
         return replace(predicate, uses=used)
     return Property("invariant", predicate, uses=used)
 

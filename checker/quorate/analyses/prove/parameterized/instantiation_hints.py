@@ -8,6 +8,7 @@ only weakens hypotheses, so proofs remain sound.
 
 from __future__ import annotations
 
+import functools
 import itertools
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -24,6 +25,9 @@ from quorate.analyses.prove.parameterized.values import (
 )
 from quorate.smt.terms import BoolTerm
 
+CACHED_CLAIMS = 512
+"""The number of Skolemized claims to keep. The guard of an action occurs in a query for each lemma."""
+
 
 def trigger_marker(term: Any) -> Any:
     """Return the atom that marks `term` as a candidate for quantifier instantiation."""
@@ -32,10 +36,21 @@ def trigger_marker(term: Any) -> Any:
 
 def skolemize_and_mark(claims: Sequence[Any]) -> tuple[list[Any], list[Any]]:
     """Return the Skolemized claims, and a trigger marker for each of their constants and sequence elements."""
-    skolemizer = _Skolemizer()
-    skolemized = [skolemizer.skolemize(claim, True) for claim in claims]
-    ground_terms = {term.sexpr(): term for term in subterms(*skolemized) if _is_instantiation_term(term)}
-    return skolemized, [trigger_marker(ground_terms[key]) for key in sorted(ground_terms)]
+    skolemized, markers, witness_count = [], dict[str, Any](), 0
+    for claim in claims:
+        formula, own_markers, witness_count = _skolemize_one(claim, witness_count)
+        skolemized.append(formula)
+        markers |= own_markers
+    return skolemized, [markers[key] for key in sorted(markers)]
+
+
+@functools.lru_cache(maxsize=CACHED_CLAIMS)
+def _skolemize_one(claim: Any, witness_count: int) -> tuple[Any, dict[str, Any], int]:
+    """Return a Skolemized claim, its markers by the text of their terms, and the new number of witnesses."""
+    skolemizer = _Skolemizer(witness_count)
+    formula = skolemizer.skolemize(claim, True)
+    markers = {term.sexpr(): trigger_marker(term) for term in subterms(formula) if _is_instantiation_term(term)}
+    return formula, markers, skolemizer.witness_count
 
 
 def _is_instantiation_term(t: Any) -> bool:
@@ -48,8 +63,8 @@ def _is_instantiation_term(t: Any) -> bool:
 class _Skolemizer:
     """A rewriter that replaces outermost existential variables with numbered witness constants."""
 
-    def __init__(self) -> None:
-        self.witness_count = 0
+    def __init__(self, witness_count: int) -> None:
+        self.witness_count = witness_count
 
     def skolemize(self, formula: Any, positive: bool) -> Any:
         """Remove the outermost existential quantifiers. `positive` is the polarity of `formula`."""

@@ -30,6 +30,7 @@ from quorate.analyses.prove.parameterized.values import Value, exists, free_vari
 from quorate.analyses.prove.queries import Query, QueryAnswer, unknown_reason, validity_status
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
+from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import Diagnostic
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp
 from quorate.data.results import PossibleFailure
@@ -203,7 +204,10 @@ class ParameterizedSolver:
             if implied.status == "yes":
                 return implied
         transition = self.transition(query.action)
-        violated = not_(self.encode_property(query.goal, transition.after, self.before if is_step_invariant else None))
+        preserved = self._property_after(query.goal, transition)
+        if query.goal in assumed and to_z3_bool(preserved).eq(to_z3_bool(assumed[query.goal])):
+            return QueryAnswer("yes", time.perf_counter() - start, core=(query.goal,))
+        violated = not_(preserved)
         has_full_budget = min(query.seconds, self.max_seconds) >= MAX_SECONDS
         for budget, strategy in itertools.product(ROUND_BUDGETS if has_full_budget else (1.0,), query.strategies):
             attempt = dataclasses.replace(query, strategies=(strategy,))
@@ -211,6 +215,15 @@ class ParameterizedSolver:
             if answer.status == "yes":
                 break
         return answer
+
+    def _property_after(self, goal: int, step: ParameterizedStep) -> BoolTerm:
+        """Encode a property after a step. For an invariant whose variables the step leaves alone, that is the formula
+        before the step."""
+        if self.properties[goal].is_step_invariant:
+            return self.encode_property(goal, step.after, self.before)
+        if all(step.after[index] is self.before[index] for index in read_set(self.system.properties[goal].condition)):
+            return self.hypothesis(goal)
+        return self.encode_property(goal, step.after)
 
     def _refute_with_retries(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float
@@ -367,7 +380,10 @@ class ParameterizedSolver:
                 implied = [z3.Implies(z3.Bool(label), premises[number]) for label, number in labels.items()]
                 solver = self._make_solver(context, ematching, rlimit, start + query.seconds - time.perf_counter())
                 solver.set(**options or {})
-                solver.add(*(formula.translate(context) for formula in (*axioms, *goals, *implied)))
+                for formula in (*axioms, *goals, *implied):
+                    # `solver.add` spends longer on checking its arguments than z3 does on most queries.
+                    translated = formula.translate(context)
+                    z3.Z3_solver_assert(context.ref(), solver.solver, translated.as_ast())
                 status = validity_status(solver.check(*(z3.Bool(label, context) for label in labels)))
                 # The count is cumulative over all solvers of a context.
                 self.rlimit_used = used_before + solver.statistics().get_key_value("rlimit count")
