@@ -6,7 +6,7 @@ from quorate_invariants.raft_full import rules, witnesses
 from quorate_invariants.raft_full.rules import has_stored, is_voter, last_term
 from quorate_invariants.raft_full.safety import agree, config_of, is_prefix, is_quorum
 from quorate_models.raft_full.model import RaftFull
-from quorate_models.raft_full.protocol import Membership, Role
+from quorate_models.raft_full.protocol import Role
 
 
 class Rules(RaftFull):
@@ -15,9 +15,6 @@ class Rules(RaftFull):
     Rules about a state or a step are invariants. Rules about a message are assertions in the method that sends or
     handles it. The state space is that of `raft-full`.
     """
-
-    # For `change_committed`
-    Membership = Membership
 
     properties = [
         *RaftFull.properties,
@@ -154,11 +151,11 @@ class Rules(RaftFull):
     def handle_append_entries(self, m):
         """A follower handles entries."""
         j = m.dst
-        term, log = self.current_term[j], self.log[j]
+        term, role, log = self.current_term[j], self.role[j], self.log[j]
         last = m.prev_log_index + len(m.entries)
         matches = m.prev_log_index >= self.snapshot_index[j] and agree(log, self.leader_log[m.term], m.prev_log_index)
         super().handle_append_entries(m)
-        self.check_request(m, term)
+        self.check_request(m, term, role)
         if m.term < term:
             assert self.log[j] == log, "a stale request is ignored"
         elif matches:
@@ -168,9 +165,9 @@ class Rules(RaftFull):
     def handle_install_snapshot(self, m):
         """A follower handles a snapshot."""
         j = m.dst
-        term, log = self.current_term[j], self.log[j]
+        term, role, log = self.current_term[j], self.role[j], self.log[j]
         super().handle_install_snapshot(m)
-        self.check_request(m, term)
+        self.check_request(m, term, role)
         if m.term < term:
             assert self.log[j] == log, "a stale request is ignored"
         else:
@@ -178,9 +175,9 @@ class Rules(RaftFull):
 
     def handle_heartbeat(self, m):
         """A follower replies with its term."""
-        term = self.current_term[m.dst]
+        term, role = self.current_term[m.dst], self.role[m.dst]
         super().handle_heartbeat(m)
-        self.check_request(m, term)
+        self.check_request(m, term, role)
 
     # -- Replies to a leader
 
@@ -224,7 +221,7 @@ class Rules(RaftFull):
         super().crash(i)
         assert self.role[i] == Role.FOLLOWER, "a server restarts as a follower"
 
-    # -- Shared conditions. `term` is the receiver's term before it handled the message.
+    # -- Shared conditions. `term` and `role` are the receiver's before it handled the message.
 
     def check_term_adopted(self, m, term):
         """Check that the receiver has become a follower in the message's term, if that is higher (3.3)."""
@@ -236,10 +233,12 @@ class Rules(RaftFull):
         self.check_term_adopted(m, term)
         assert m.term <= term or self.voted_for[m.dst] is None, "a vote does not carry over to a later term"
 
-    def check_request(self, m, term):
+    def check_request(self, m, term, role):
         """Check that the receiver follows the sender, unless the request is stale (3.4, 4.2.3)."""
         self.check_term_adopted(m, term)
-        if m.term >= term:
+        if m.term < term:
+            assert self.role[m.dst] == role, "a stale request is ignored"
+        else:
             assert self.role[m.dst] == Role.FOLLOWER, "a candidate yields to the leader of its term"
             if self.check_quorum or self.pre_vote:
                 assert self.hears_leader[m.dst], "a follower notes that it has heard from the leader"

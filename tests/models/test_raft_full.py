@@ -1,0 +1,117 @@
+"""The suite of `raft-full` catches the bug of each broken variant, also when it is planted in a copy of the model."""
+
+import functools
+import json
+import tomllib
+from importlib.resources import files
+
+import pytest
+
+from quorate import check
+from quorate_models import raft_full
+from quorate_reports.commands.new.protocol_copy import protocol_files
+
+CHECKS = tomllib.loads(files("quorate_models").joinpath("suites/raft-full.toml").read_text())["check"]
+VARIANTS = [name for name in raft_full.__all__ if getattr(raft_full, name).expected is not None]
+
+
+def model_of(entry):
+    return getattr(raft_full, entry["model"].partition(":")[2] or "RaftFull")
+
+
+@functools.cache
+def defaults_of(model):
+    return model().parameter_values
+
+
+def base_of(model):
+    """Return the correct model from which a variant derives, or the model itself."""
+    return next(base for base in model.__mro__ if base.expected is None)
+
+
+def values_of(model, parameters):
+    """Return the values of all parameters, with an Enum member spelled as in a suite."""
+    values = defaults_of(base_of(model)) | parameters
+    return {name: getattr(value, "value", value) for name, value in values.items()}
+
+
+def is_within(values, bounds):
+    """Return True for the same switches and number of servers, and no larger number otherwise."""
+    return all(
+        value <= bounds[name] if type(value) is int and name != "servers" else value == bounds[name]
+        for name, value in values.items()
+    )
+
+
+def covering_searches(variant):
+    """Return the suite's searches of the variant's correct model, or a subclass, at bounds that expose its bug."""
+    needed = values_of(variant, variant.expected.found_at)
+    return [
+        entry
+        for entry in CHECKS
+        if entry["verdict"].startswith("holds")
+        and "properties" not in entry
+        and issubclass(model_of(entry), base_of(variant))
+        and is_within(needed, values_of(model_of(entry), entry["parameters"]))
+    ]
+
+
+@pytest.mark.parametrize("name", VARIANTS)
+def test_suite_expects_the_variant_to_fail_within_a_search_of_the_correct_model(name):
+    variant = getattr(raft_full, name)
+    entry = next((entry for entry in CHECKS if model_of(entry) is variant), None)
+    assert entry, "the suite lacks this variant"
+    assert entry["property"] == variant.expected.property
+    assert values_of(variant, entry["parameters"]) == values_of(variant, variant.expected.found_at)
+    assert covering_searches(variant)
+
+
+def test_every_variant_cites_a_source():
+    assert VARIANTS
+    assert [name for name in VARIANTS if "Source: " not in getattr(raft_full, name).__doc__] == []
+
+
+@pytest.mark.full
+def test_rules_add_no_states():
+    parameters = {"servers": 2, "snapshots": True, "transfer": True, "pre_vote": True, "reads": 1, "crashes": 1}
+    monitored, plain = (check(model(**parameters)) for model in (raft_full.Rules, raft_full.RaftFull))
+    assert monitored.verdict.name == "holds within bounds"
+    assert monitored.states == plain.states
+
+
+# The bugs of some variants, as edits of protocol.py
+EDITS = {
+    "CountsOldVotes": (
+        "m.vote_granted and self.is_current(m, Role.CANDIDATE)",
+        "m.vote_granted and self.role[m.dst] == Role.CANDIDATE",
+    ),
+    "LeaderGrantsPreVote": ("self.role[j] == Role.LEADER or self.hears_leader[j]", "self.hears_leader[j]"),
+    "MatchIndexGoesBack": ("max(self.match_index[i][j], n)", "n"),
+    "SnapshotDropsSuffix": ("if not self.has_entry(j, last_index, m.data[last_index - 1].term):", "if last_index > 0:"),
+    "ChangesBeforeItCommits": (" and (self.membership == Membership.JOINT or self.has_committed_in_term(i))", ""),
+    "CountsOldHeartbeats": ("m.read_id == self.read_id[m.dst]", "self.read_id[m.dst] > 0"),
+    "AcksBeforeSync": ("        self.sync(m.src)\n", ""),
+}
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name", EDITS)
+def test_search_of_the_correct_model_catches_the_edit_in_a_copy(name, quorate, tmp_path, monkeypatch):
+    # `quorate new` writes these files, but then takes minutes to record a baseline.
+    for path, text in protocol_files("raft-full").items():
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text)
+    protocol = tmp_path / "raft_full/protocol.py"
+    old, new = EDITS[name]
+    assert protocol.read_text().count(old) == 1
+    protocol.write_text(protocol.read_text().replace(old, new))
+
+    # A copy has no broken variants.
+    copied = [entry for entry in CHECKS if model_of(entry).expected is None]
+    position = copied.index(covering_searches(getattr(raft_full, name))[0])
+    suite = tmp_path / "quorate.toml"
+    tables = suite.read_text().split("[[check]]")[1:]
+    suite.write_text("[[check]]" + tables[position])
+    monkeypatch.chdir(tmp_path)
+    outcome = quorate("test", "--format", "json", "-q", "--workers", "1")
+    assert json.loads(outcome.out)["answer"] == "broken", outcome.out
