@@ -73,7 +73,7 @@ def test_every_variant_cites_a_source():
 
 @pytest.mark.full
 def test_rules_add_no_states():
-    parameters = {"servers": 2, "snapshots": True, "transfer": True, "pre_vote": True, "reads": 1, "crashes": 1}
+    parameters = {"servers": 2, "snapshots": True, "transfer": True, "pre_vote": True, "reads": 1, "late": 0}
     monitored, plain = (check(model(**parameters)) for model in (raft_full.Rules, raft_full.RaftFull))
     assert monitored.verdict.name == "holds within bounds"
     assert monitored.states == plain.states
