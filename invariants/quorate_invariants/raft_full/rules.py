@@ -191,9 +191,10 @@ def learners_catch_up(old: Any, new: Any) -> bool:
 
 @step_invariant
 def only_voters_campaign(old: Any, new: Any) -> bool:
-    """A server does not campaign once it knows that a committed configuration gives it no vote (4.2.1, 4.2.2)."""
+    """A learner does not campaign, nor does a server that knows that its removal is committed (4.2.1, 4.2.2)."""
     return all(
-        is_voter(old.config[i], i) or not knows_config_committed(old, i, len(old.log[i]))
+        is_voter(old.config[i], i)
+        or (i not in old.config[i].learners and not knows_config_committed(old, i, len(old.log[i])))
         for i in new.Server
         if old.role[i] == old.Role.FOLLOWER and new.role[i] != new.Role.FOLLOWER
     )

@@ -483,6 +483,7 @@ class Protocol(Model):
     @receive(TimeoutNow)
     def handle_timeout_now(self, m):
         """The successor starts an election without a pre-vote, and with permission to disrupt the leader (4.2.3)."""
+        require(self.transfer)
         j = m.dst
         self.update_term(j, m.term)
         if m.term == self.current_term[j] and self.role[j] != Role.LEADER and self.may_campaign(j):
@@ -591,7 +592,7 @@ class Protocol(Model):
 
     def may_campaign(self, i):
         """Return True for a voter, and for a removed server that may be needed to commit its own removal."""
-        return self.is_voter(i, i) or not self.is_config_committed(i)
+        return self.is_voter(i, i) or (i not in self.config[i].learners and not self.is_config_committed(i))
 
     @action(i=Server)
     def retire(self, i):
@@ -674,6 +675,7 @@ class Protocol(Model):
     @receive(InstallSnapshot)
     def handle_install_snapshot(self, m):
         """A follower restores a snapshot, unless it has already committed those entries (figure 5.3)."""
+        require(self.snapshots)
         self.follow(m)
         if m.term < self.current_term[m.dst]:
             self.reject(m)
@@ -722,7 +724,8 @@ class Protocol(Model):
     @action(i=Server)
     def begin_read(self, i):
         """The leader saves its commit index for a new read. Its previous read has been answered, or is abandoned."""
-        require(self.reads_begun < self.reads and self.role[i] == Role.LEADER and self.may_begin_read(i))
+        require(self.reads > 0 and self.reads_begun < self.reads)
+        require(self.role[i] == Role.LEADER and self.may_begin_read(i))
         self.reads_begun += 1
         self.read_id[i] = self.reads_begun
         self.read_index[i] = self.commit_index[i]
@@ -735,18 +738,20 @@ class Protocol(Model):
     @action(i=Server, j=Server)
     def heartbeat(self, i, j):
         """The leader asks a voter to confirm that it is still the leader."""
-        require(self.read_id[i] > 0 and j not in self.read_acks[i] and self.is_voter(i, j))
+        require(self.reads > 0 and self.read_id[i] > 0 and j not in self.read_acks[i] and self.is_voter(i, j))
         self.send(self.Heartbeat(src=i, dst=j, term=self.current_term[i], read_id=self.read_id[i]))
 
     @receive(Heartbeat)
     def handle_heartbeat(self, m):
         """A follower replies with its term."""
+        require(self.reads > 0)
         self.follow(m)
         self.reply(self.HeartbeatReply(src=m.dst, dst=m.src, term=self.current_term[m.dst], read_id=m.read_id))
 
     @receive(HeartbeatReply)
     def handle_heartbeat_reply(self, m):
         """The leader counts a confirmation."""
+        require(self.reads > 0)
         self.update_term(m.dst, m.term)
         if self.is_current(m, Role.LEADER):
             self.note_response(m)
@@ -786,6 +791,7 @@ class Protocol(Model):
     @receive(PreVote)
     def handle_pre_vote(self, m):
         """A server answers without changing its state. A refusal has its own term, so the sender can catch up."""
+        require(self.pre_vote)
         j = m.dst
         granted = self.grants_pre_vote(m)
         term = m.term if granted else self.current_term[j]
@@ -798,6 +804,7 @@ class Protocol(Model):
     @receive(PreVoteReply)
     def handle_pre_vote_reply(self, m):
         """A pre-candidate counts a pre-vote. Its term is only a proposal, so it is not adopted."""
+        require(self.pre_vote)
         i = m.dst
         if not m.vote_granted:
             self.update_term(i, m.term)
