@@ -8,8 +8,11 @@ from importlib.resources import files
 import pytest
 
 from quorate import check
+from quorate.data.errors import Exit
 from quorate_models import raft_full
 from quorate_reports.commands.new.protocol_copy import protocol_files
+from quorate_reports.commands.suite.runner import expand_sweeps, run_entry
+from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 CHECKS = tomllib.loads(files("quorate_models").joinpath("suites/raft-full.toml").read_text())["check"]
 VARIANTS = [name for name in raft_full.__all__ if getattr(raft_full, name).expected is not None]
@@ -69,6 +72,39 @@ def test_suite_expects_the_variant_to_fail_within_a_search_of_the_correct_model(
 def test_every_variant_cites_a_source():
     assert VARIANTS
     assert [name for name in VARIANTS if "Source: " not in getattr(raft_full, name).__doc__] == []
+
+
+def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
+    narrowed = raft_full.LoneVoterIgnoresJoint
+    assert "leader_append_only" in [prop.name for prop in narrowed.lemmas]
+    assert "leader_append_only" not in [prop.name for prop in (*narrowed.model_lemmas(), *narrowed.model_properties())]
+
+
+def is_in_sample(position, entry):
+    """Return True for the part of the suite that takes about two CPU minutes: the first proof and some searches."""
+    if entry.engine == "prove":
+        return entry.parameters.get("membership", "fixed") == "fixed"
+    return position % 8 == 0
+
+
+SUITE = [
+    pytest.param(entry, id=entry.name, marks=pytest.mark.slow if is_in_sample(position, entry) else pytest.mark.full)
+    for position, entry in enumerate(read_shipped_suite("raft-full").entries)
+]
+
+
+@pytest.mark.parametrize("entry", SUITE)
+def test_check_of_the_suite_has_its_expected_result(entry):
+    [expanded] = expand_sweeps([entry])
+    outcome = run_entry(expanded, threads=1)
+    assert outcome.is_as_expected, outcome.problems or outcome.error
+
+
+@pytest.mark.full
+def test_suite_of_a_copy_passes(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert quorate("new", "mine", "--like", "raft-full").code == Exit.HOLDS
+    assert quorate("test", "mine").code == Exit.HOLDS
 
 
 @pytest.mark.full

@@ -44,7 +44,13 @@ def always_vacuous(suite):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("suite", sorted((FOLDER / "suites").glob("*.toml")), ids=lambda path: path.stem)
+@pytest.mark.parametrize(
+    "suite",
+    [
+        pytest.param(path, id=path.stem, marks=[pytest.mark.full] if path.stem == "raft-full" else [])
+        for path in sorted((FOLDER / "suites").glob("*.toml"))
+    ],
+)
 def test_no_invariant_is_vacuous_throughout_a_protocol_suite(suite):
     assert always_vacuous(suite) == {}
 

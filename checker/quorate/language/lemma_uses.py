@@ -17,7 +17,7 @@ def check_uses(model: type, properties: Sequence[Property]) -> None:
     users = [prop for prop in properties if prop.uses]
     if not users:
         return
-    kinds = {prop.name: prop.kind for prop in (*_inherited_properties(model), *properties)}
+    kinds = {prop.name: prop.kind for prop in (*inherited_properties(model), *properties)}
     invariants = [name for name, kind in kinds.items() if kind == "invariant"]
     for prop in users:
         for entry, name in zip(prop.uses or (), prop.used_names, strict=True):
@@ -32,8 +32,9 @@ def check_uses(model: type, properties: Sequence[Property]) -> None:
             raise error_at(model, "Q008", message, prop.name if hasattr(model, prop.name) else "lemmas", hint)
 
 
-def _inherited_properties(model: type) -> Iterator[Property]:
+def inherited_properties(model: type, lists: Sequence[str] = ("properties", "lemmas")) -> Iterator[Property]:
+    """Yield the properties that the model and its bases declare, as attributes or in the named `lists`."""
     for base in reversed(model.__mro__):
         for name, value in vars(base).items():
-            is_list = name in ("properties", "lemmas") and isinstance(value, list | tuple)
+            is_list = name in lists and isinstance(value, list | tuple)
             yield from (entry for entry in (value if is_list else [value]) if isinstance(entry, Property))

@@ -12,7 +12,7 @@ from typing import Any, overload
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.late_messages import LateBound
-from quorate.language.lemma_uses import check_uses
+from quorate.language.lemma_uses import check_uses, inherited_properties
 from quorate.language.overrides import rebind_property
 from quorate.language.params import Constant, NodeCount, Param, constant_to_data
 from quorate.language.properties.base import Property
@@ -76,12 +76,16 @@ class ClassMetadata:
                 noun = "a property" if attribute == "properties" else "an invariant"
                 message = f"{self.cls.__name__}.{attribute} lists {label}, which is not {noun}"
                 raise error_at(self.cls, "Q008", message, attribute, f"decorate it with {decorators}")
-        return [rebind_property(self.cls, prop) for prop in listed]
+        bound = [rebind_property(self.cls, prop) for prop in listed]
+        if attribute == "lemmas":
+            # A step invariant is never a lemma, so it goes if a subclass has dropped it from its properties.
+            return [prop for prop in bound if prop.kind == "invariant" or prop in ClassMetadata.model_properties(self)]
+        return bound
 
     def _may_be_in_lemmas(self, prop: Property) -> bool:
-        """Return True for an invariant, and for a copy that gives `uses` to one of the model's step invariants."""
+        """Return True for an invariant, and for a copy that gives `uses` to a step invariant of the model or a base."""
         if prop.kind == "step_invariant" and prop.uses is not None:
-            return rebind_property(self.cls, prop) in ClassMetadata.model_properties(self)
+            return prop in inherited_properties(self.cls, lists=("properties",))
         return prop.kind == "invariant"
 
     def _attribute_properties(self) -> list[Property]:

@@ -134,8 +134,9 @@ def lower_action(ctx: LoweringContext, action: Action, network: int | None, mess
         scope.names[name] = ir.Local(kind, slot)
         choices.append(ir.Choice(name, slot, domain))
     prelude += begin_late_bound(ctx, action)
-    body = (*prelude, *version_guards(ctx, choices), lower_function_body(ctx, function), *ctx.late_guards)
-    return ir.ActionIR(action.name, tuple(choices), network, body, _local_types(ctx))
+    body: list[ir.Statement] = [*prelude, *version_guards(ctx, choices)]
+    body += [lower_function_body(ctx, function), *ctx.late_guards]
+    return ir.ActionIR(action.name, tuple(choices), network, tuple(body), _local_types(ctx))
 
 
 def _constant_table_domain(ctx: LoweringContext, table: ConstantsDomain, kind: Type) -> ir.Domain:
