@@ -14,7 +14,6 @@ from quorate.analyses.prove.parameterized.statements import CapacityCheck
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.results import PossibleFailure
 from quorate.language.collections import Map, Seq
@@ -22,30 +21,33 @@ from quorate.language.declarations import Declaration, Record, Var
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.timers import nested_declarations
-from quorate.language.types import UNBOUNDED, BagType, SeqType, SetType, Type
+from quorate.language.types import UNBOUNDED, BagType, RecordType, SeqType, SetType, Type
 from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_
 
 SHRINKING_UPDATES = ("discard", "pop", "clear")
 
 
-def capacity_failures(build: ModelBuild, parameterized: ir.System) -> Iterator[PossibleFailure]:
+def capacity_failures(build: ModelBuild, systems: Sequence[ir.System]) -> Iterator[PossibleFailure]:
     """Yield the first write to each variable that may exceed a capacity that the proof does not encode.
 
     The records that a step builds are checked together with any variable. If there is none, yield the first record.
+    `systems` are the parameterized steps and initial steps. The concrete `build` provides only the types, because it
+    lacks the branches that its own parameter values rule out.
     """
     seen = set[int]()
     records: list[PossibleFailure] = []
-    for system in (build.system(()), compile_inits(build.model)):
+    concrete_variables = build.system(()).variables
+    for system in systems:
         for action in system.actions:
             for node in walk_ir(action.body):
-                if isinstance(node, ir.Make) and any(map(_has_capacity, _nested_types(node.type))):
+                if isinstance(node, ir.Make) and _builds_bounded_record(node):
                     # A record has no site that tells whether a history update builds it.
                     records.append(
                         PossibleFailure(action.name, "capacity", None, node.type.describe(), in_history=True)
                     )
                 if isinstance(node, ir.Store | ir.Update) and (index := node.target.variable) not in seen:
-                    name, kind = parameterized.variables[index]
-                    if _may_exceed_capacity(node, kind):
+                    name, kind = system.variables[index]
+                    if _may_exceed_capacity(node, kind, concrete_variables[index][1]):
                         seen.add(index)
                         span = system.sites[node.site].span if isinstance(node, ir.Update) else None
                         is_history = build.model._declared[name]._is_history
@@ -54,9 +56,10 @@ def capacity_failures(build: ModelBuild, parameterized: ir.System) -> Iterator[P
         yield from records[:1]
 
 
-def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type) -> bool:
-    """Return True if the write may exceed a capacity and the encoding does not check for that."""
-    bounded = [part for part in _nested_types(write.target.type) if _has_capacity(part)]
+def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type, concrete: Type) -> bool:
+    """Return True if the write may exceed a capacity and the encoding does not check for that. `kind` and `concrete`
+    are the parameterized and the concrete type of the variable."""
+    bounded = [part for part in _nested_types(_type_at(concrete, write.target.path)) if _has_capacity(part)]
     if isinstance(write, ir.Store):
         return bool(bounded) and not (isinstance(write.value, ir.Display) and not write.value.elements)
     if write.operator in SHRINKING_UPDATES:
@@ -64,6 +67,20 @@ def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type) -> bool:
     is_unbounded = any(isinstance(part, SeqType) and part.max_len == UNBOUNDED for part in _nested_types(kind))
     is_encoded = write.operator == "append" and len(bounded) == 1 and not is_unbounded
     return bool(bounded) and not is_encoded
+
+
+def _type_at(kind: Any, path: Sequence[Any]) -> Any:
+    """Return the type of the part of a variable that `path` selects."""
+    for step in path:
+        if isinstance(kind, RecordType):
+            kind = kind.fields[step]
+        else:
+            kind = kind.element if isinstance(kind, SeqType) else kind.value_type
+    return kind
+
+
+def _builds_bounded_record(node: ir.Make) -> bool:
+    return node.type.has_unenforced_capacity or any(map(_has_capacity, _nested_types(node.type)))
 
 
 def _has_capacity(kind: Type) -> bool:
@@ -86,7 +103,7 @@ def overflow_conditions(
     for growth in growths:
         node = growth.node
         if isinstance(node, ir.Make):
-            if not node.type.has_unenforced_capacity and not any(map(_has_capacity, _nested_types(node.type))):
+            if not _builds_bounded_record(node):
                 continue
             records = [
                 entry for entry in theory.params.resolver.declarations_of(node.type) if isinstance(entry, Record)

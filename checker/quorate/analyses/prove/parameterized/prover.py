@@ -241,7 +241,7 @@ def _prove_capacities(
     invariants = sorted(n for n in prover.proved_properties() if prover.properties[n].kind == "invariant")
     failures, lemmas = list(safety.failures), set(safety.lemmas)
     systems, free = (solver.system, solver.inits), solver.theory.params.resolver.free
-    for failure in capacity_failures(build, solver.system):
+    for failure in capacity_failures(build, systems):
         assert failure.variable is not None
         core = None
         if not prover.stopped() and not may_overflow_despite_late(solver.model, systems, failure.variable, free):
