@@ -13,11 +13,11 @@ from quorate import invariant, milestone, step_invariant
 
 
 @invariant
-@milestone("{i} is elected in term {t}")
-@milestone("{j} is elected in term {t}")
 def election_safety(m: Any) -> bool:
     """At most one leader can be elected in a given term (3.4)."""
-    return all(i == j for t in m.Term for i in m.elected[t] for j in m.elected[t])
+    return not any(
+        i != j and was_elected(m, i, t) and was_elected(m, j, t) for t in m.Term for i in m.Server for j in m.Server
+    )
 
 
 @step_invariant
@@ -89,6 +89,12 @@ def no_acknowledged_write_lost(m: Any) -> bool:
         for t in m.Term
         if m.committed[t] > 0 and all(m.committed[u] <= m.committed[t] for u in m.Term)
     )
+
+
+@milestone("{i} is elected in term {t}")
+def was_elected(m: Any, i: Any, t: int) -> bool:
+    """Return True if server i has won the election of term t."""
+    return i in m.elected[t]
 
 
 def is_prefix(entries: Any, log: Any) -> bool:

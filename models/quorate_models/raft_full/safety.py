@@ -28,6 +28,17 @@ class Safety(Protocol):
         safety.no_acknowledged_write_lost,
     ]
 
+    # Diagrams draw the servers' own state, not the record that the properties read.
+    diagram_variables = {
+        safety.election_safety: ["current_term", "role", "voted_for"],
+        safety.leader_append_only: ["current_term", "role", "log"],
+        safety.log_matching: ["current_term", "role", "log"],
+        safety.leader_completeness: ["current_term", "role", "log", "commit_index"],
+        safety.state_machine_safety: ["current_term", "role", "log", "commit_index"],
+        safety.no_stale_read: ["current_term", "role", "log", "commit_index", "read_index"],
+        safety.no_acknowledged_write_lost: ["current_term", "role", "log", "commit_index", "disk_index"],
+    }
+
     @init(voters=Set(Protocol.Server), learners=Set(Protocol.Server))
     def bootstrap(self, voters, learners):
         """Also record the first configuration."""
