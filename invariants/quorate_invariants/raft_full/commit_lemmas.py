@@ -175,11 +175,15 @@ def commits_are_in_later_logs(m: Any) -> bool:
     )
 
 
-@lemma("disk_lags requests_are_slices snapshots_are_prefixes snapshots_are_committed commit_indexes_are_backed")
+@lemma(
+    "disk_lags requests_are_slices snapshots_are_prefixes snapshots_are_committed commit_indexes_are_backed",
+    "logs_are_prefixes pre_candidates_have_a_next_term",
+)
 def indexes_are_in_range(m: Any) -> bool:
-    """Every index is within its log. This shows that no step fails."""
+    """Every index and proposed term is in range. The proof that no step fails is fastest with a single lemma."""
     return (
-        all(m.snapshot_index[i] <= m.commit_index[i] <= len(m.log[i]) for i in m.Server)
+        all(m.snapshot_index[i] <= m.commit_index[i] <= len(m.log[i]) <= m.max_log for i in m.Server)
+        and all(m.current_term[i] < m.max_term for i in m.Server if m.role[i] == m.Role.PRE_CANDIDATE)
         and all(m.snapshot_index[i] <= m.disk_index[i] <= len(m.log[i]) for i in m.Server)
         and all(a.prev_log_index + len(a.entries) <= m.max_log for a in m.network.of(m.AppendEntries))
         and all(len(s.data) <= m.max_log for s in m.network.of(m.InstallSnapshot))

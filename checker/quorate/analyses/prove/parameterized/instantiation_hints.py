@@ -22,6 +22,7 @@ from quorate.analyses.prove.parameterized.values import (
     free_variables,
     fresh_var,
     subterms,
+    uninterpreted_applications,
 )
 from quorate.smt.terms import BoolTerm
 
@@ -49,15 +50,17 @@ def _skolemize_one(claim: Any, witness_count: int) -> tuple[Any, dict[str, Any],
     """Return a Skolemized claim, its markers by the text of their terms, and the new number of witnesses."""
     skolemizer = _Skolemizer(witness_count)
     formula = skolemizer.skolemize(claim, True)
-    markers = {term.sexpr(): trigger_marker(term) for term in subterms(formula) if _is_instantiation_term(term)}
+    markers = {term.sexpr(): trigger_marker(term) for term in _instantiation_terms(formula)}
     return formula, markers, skolemizer.witness_count
 
 
-def _is_instantiation_term(t: Any) -> bool:
-    """Return True for a non-Boolean uninterpreted constant or ground sequence element."""
-    if not _is_uninterpreted(t) or z3.is_bool(t):
-        return False
-    return t.num_args() == 0 or (t.decl().name().endswith(ELEMENT_SUFFIX) and not any(map(z3.is_var, subterms(t))))
+def _instantiation_terms(formula: Any) -> Iterator[Any]:
+    """Yield a formula's non-Boolean uninterpreted constants and ground sequence elements."""
+    for name, ast in uninterpreted_applications(formula):
+        if name.endswith(ELEMENT_SUFFIX) or not z3.Z3_get_app_num_args(formula.ctx_ref(), ast):
+            term = z3.z3._to_expr_ref(ast, formula.ctx)
+            if not z3.is_bool(term) and not any(map(z3.is_var, subterms(term))):
+                yield term
 
 
 class _Skolemizer:
@@ -68,15 +71,21 @@ class _Skolemizer:
 
     def skolemize(self, formula: Any, positive: bool) -> Any:
         """Remove the outermost existential quantifiers. `positive` is the polarity of `formula`."""
-        if z3.is_not(formula):
-            return z3.Not(self.skolemize(formula.arg(0), not positive))
-        if z3.is_and(formula) or z3.is_or(formula):
-            inner = [self.skolemize(child, positive) for child in formula.children()]
-            return z3.And(inner) if z3.is_and(formula) else z3.Or(inner)
-        if z3.is_quantifier(formula) and formula.is_exists() == positive:
+        if isinstance(formula, z3.QuantifierRef):
+            if formula.is_exists() != positive:
+                return formula
             witnesses = [self._new_witness(formula.var_sort(i)) for i in range(formula.num_vars())]
             return self.skolemize(z3.substitute_vars(formula.body(), *reversed(witnesses)), positive)
-        return formula
+        # z3's C functions are several times faster here than its Python wrappers.
+        ref, ast = formula.ctx_ref(), formula.as_ast()
+        kind = z3.Z3_get_decl_kind(ref, z3.Z3_get_app_decl(ref, ast))
+        if kind not in (z3.Z3_OP_NOT, z3.Z3_OP_AND, z3.Z3_OP_OR):
+            return formula
+        count = z3.Z3_get_app_num_args(ref, ast)
+        children = [z3.z3._to_expr_ref(z3.Z3_get_app_arg(ref, ast, i), formula.ctx) for i in range(count)]
+        inner = [self.skolemize(child, positive != (kind == z3.Z3_OP_NOT)) for child in children]
+        arguments = (z3.Ast * count)(*(part.as_ast() for part in inner))
+        return z3.BoolRef(z3.Z3_update_term(ref, ast, count, arguments), formula.ctx)
 
     def _new_witness(self, sort: Any) -> Any:
         self.witness_count += 1

@@ -230,8 +230,9 @@ class ParameterizedSolver:
     ) -> QueryAnswer:
         """Refute `claims`. After a timeout, try `RETRY_STRATEGIES` if the step is provable at the concrete sizes."""
         answer = self._refute(claims, assumed, query, start, share=budget)
-        timed_out = isinstance(answer.why, QueryTimedOut)
-        if timed_out and (selected := self.selector.select(query.goal, query.action, query.hypotheses)) is not None:
+        # Selecting hypotheses is costly, so a goal that lists its `uses` first gets the whole budget.
+        may_retry = isinstance(answer.why, QueryTimedOut) and (budget == 1.0 or not query.is_exact)
+        if may_retry and (selected := self.selector.select(query.goal, query.action, query.hypotheses)) is not None:
             for use_selected, share, options in RETRY_STRATEGIES:
                 subset = {number: assumed[number] for number in selected} if use_selected else assumed
                 retry = self._refute(claims, subset, query, start, share=budget * share, options=options)

@@ -74,6 +74,11 @@ class FirstOrderEncoding:
 class FirstOrderScalar(FirstOrderEncoding):
     """The encoding of a value as a single z3 term."""
 
+    def __init__(self, theory: EncodingRegistry, kind: Any) -> None:
+        super().__init__(theory, kind)
+        self._functions: dict[tuple[str, tuple[int, ...]], Any] = {}
+        """The declared functions, by their name and the addresses of their argument sorts."""
+
     def sort(self) -> Any:
         return z3.IntSort()
 
@@ -82,6 +87,16 @@ class FirstOrderScalar(FirstOrderEncoding):
         return True
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
+        # Every read of a variable ends here. z3's C functions are several times faster than its Python wrappers.
+        context, arguments = z3.main_ctx(), (z3.Ast * len(keys))(*(key.as_ast() for key in keys))
+        signature = name, tuple(z3.Z3_get_sort(context.ref(), key.as_ast()).value for key in keys)
+        if signature not in self._functions:
+            self._functions[signature] = self._declare(name, keys)
+        application = z3.Z3_mk_app(context.ref(), self._functions[signature].ast, len(keys), arguments)
+        return z3.z3._to_expr_ref(application, context)
+
+    def _declare(self, name: str, keys: Sequence[Any]) -> Any:
+        """Declare a function from the sorts of `keys` to this type, with an axiom for its range."""
         function = z3.Function(name, *(key.sort() for key in keys), self.sort())
         if (
             function.range() == z3.IntSort()
@@ -90,7 +105,7 @@ class FirstOrderScalar(FirstOrderEncoding):
         ):
             arguments = [fresh_var("key", key.sort()) for key in keys]
             self.theory.add_axiom(for_all(arguments, self.in_range(function(*arguments))), function)
-        return function(*keys)
+        return function
 
     def cases(self, value: Value) -> Iterator[ShapeCase]:
         # Called for its side effect: it registers the sort's axioms.

@@ -89,13 +89,12 @@ def subterms(*formulas: Any) -> Iterator[Any]:
         stack += [node.body()] if z3.is_quantifier(node) else node.children()
 
 
-def find_symbols(*formulas: Any) -> dict[str, Any]:
-    """Return an application of each uninterpreted function and constant in some formulas, by name.
+def uninterpreted_applications(*formulas: Any) -> Iterator[tuple[str, Any]]:
+    """Yield the function name and the raw z3 AST of each application of an uninterpreted function or constant.
 
     This is the encoder's hottest loop. z3's C functions are several times faster here than its Python wrappers.
     """
-    context = z3.main_ctx()
-    ref, seen, applications = context.ref(), set[int](), dict[int, Any]()
+    ref, seen, names = z3.main_ctx().ref(), set[int](), dict[int, str | None]()
     stack = [formula.as_ast() for formula in formulas if z3.is_ast(formula)]
     while stack:
         ast = stack.pop()
@@ -108,12 +107,22 @@ def find_symbols(*formulas: Any) -> dict[str, Any]:
         elif kind == z3.Z3_APP_AST:
             stack += [z3.Z3_get_app_arg(ref, ast, i) for i in range(z3.Z3_get_app_num_args(ref, ast))]
             function = z3.Z3_get_app_decl(ref, ast)
-            if z3.Z3_get_decl_kind(ref, function) == z3.Z3_OP_UNINTERPRETED:
-                applications[function.value] = function, ast
-    return {
-        z3.Z3_get_symbol_string(ref, z3.Z3_get_decl_name(ref, function)): z3.z3._to_expr_ref(ast, context)
-        for function, ast in applications.values()
-    }
+            if function.value not in names:
+                names[function.value] = _uninterpreted_name(ref, function)
+            if (name := names[function.value]) is not None:
+                yield name, ast
+
+
+def _uninterpreted_name(ref: Any, function: Any) -> str | None:
+    if z3.Z3_get_decl_kind(ref, function) != z3.Z3_OP_UNINTERPRETED:
+        return None
+    return str(z3.Z3_get_symbol_string(ref, z3.Z3_get_decl_name(ref, function)))
+
+
+def find_symbols(*formulas: Any) -> dict[str, Any]:
+    """Return an application of each uninterpreted function and constant in some formulas, by name."""
+    applications = dict(uninterpreted_applications(*formulas))
+    return {name: z3.z3._to_expr_ref(ast, z3.main_ctx()) for name, ast in applications.items()}
 
 
 class FormulaSymbols:
@@ -125,7 +134,7 @@ class FormulaSymbols:
 
     @functools.cached_property
     def names(self) -> frozenset[str]:
-        return frozenset(find_symbols(self.formula))
+        return frozenset(name for name, _ in uninterpreted_applications(self.formula))
 
     @functools.cached_property
     def sorts(self) -> frozenset[str]:
