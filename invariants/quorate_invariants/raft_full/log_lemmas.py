@@ -4,12 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate_invariants.raft_full.terminology import (
-    is_candidate,
-    is_leader,
-    is_won,
-    lemma,
-)
+from quorate_invariants.raft_full.terminology import is_candidate, is_leader, is_won, lemma
 
 
 @lemma()
@@ -179,7 +174,7 @@ def leader_logs_are_current(m: Any) -> bool:
     return all(m.log[i] == m.leader_log[m.current_term[i]] for i in m.Server if is_leader(m, i))
 
 
-# -- Memory and disk stay within their ranges
+# -- Snapshots and proposed terms stay within their ranges
 
 
 @lemma("disk_lags commit_indexes_are_backed")

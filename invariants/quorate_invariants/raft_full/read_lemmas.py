@@ -5,10 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from quorate_invariants.raft_full.quorum_lemmas import succeeds
-from quorate_invariants.raft_full.terminology import (
-    is_leader,
-    lemma,
-)
+from quorate_invariants.raft_full.terminology import is_leader, lemma
 
 
 def is_stale(m: Any, i: Any) -> Any:

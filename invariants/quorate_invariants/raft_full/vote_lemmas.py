@@ -4,13 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate_invariants.raft_full.terminology import (
-    is_candidate,
-    is_leader,
-    is_won,
-    last_entry,
-    lemma,
-)
+from quorate_invariants.raft_full.terminology import is_candidate, is_leader, is_won, last_entry, lemma
 
 
 @lemma()

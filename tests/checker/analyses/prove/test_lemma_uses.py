@@ -3,7 +3,7 @@
 import pytest
 
 import quorate
-from quorate import Bool, LoadError, Map, Model, Node, Param, action, invariant, reachable, require
+from quorate import Bool, LoadError, Map, Model, Node, Param, action, invariant, reachable, require, step_invariant
 from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.analyses.prove.workers import SolverProcessPool
 from quorate.compiler.build import ModelBuild
@@ -128,3 +128,16 @@ def test_the_cache_key_depends_on_uses(tmp_path):
     models = [model_with(uses) for uses in ([], [never_marked], ["never_marked"])]
     paths = [ProofCache(ModelBuild(model(), tmp_path), model.model_properties()).entry.path for model in models]
     assert paths[0] != paths[1] == paths[2]
+
+
+@step_invariant
+def copies_stay(old, new):
+    return all(new.copied[i] == old.copied[i] for i in new.Peer)
+
+
+def test_a_copy_among_the_lemmas_gives_uses_to_a_step_invariant():
+    copy = invariant(copies_stay, uses=[never_marked, "never_copied"])
+    lemmas = [copy, invariant(never_copied), never_marked, never_allowed]
+    assert prove(type("WithUses", (MarkAndCopy,), {"properties": [copies_stay], "lemmas": lemmas}))
+    with pytest.raises(LoadError, match="copies_stay, which is not an invariant"):
+        prove(type("NotAProperty", (MarkAndCopy,), {"properties": [never_marked], "lemmas": lemmas}))
