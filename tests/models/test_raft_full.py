@@ -39,11 +39,9 @@ def values_of(model, parameters):
 
 
 def is_within(values, bounds):
-    """Return True for the same switches and number of servers, and no larger number otherwise."""
-    return all(
-        value <= bounds[name] if type(value) is int and name != "servers" else value == bounds[name]
-        for name, value in values.items()
-    )
+    """Return True if the parameters that only add executions are no larger, and all others are equal."""
+    limits = {name for name, value in values.items() if type(value) is int and name != "servers"} | {"duplication"}
+    return all(value <= bounds[name] if name in limits else value == bounds[name] for name, value in values.items())
 
 
 def covering_searches(variant):
@@ -81,9 +79,9 @@ def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
 
 
 def is_in_sample(position, entry):
-    """Return True for the part of the suite that takes about two CPU minutes: the first proof and some searches."""
+    """Return True for the part of the suite that takes about two CPU minutes: one proof and some searches."""
     if entry.engine == "prove":
-        return entry.parameters.get("membership", "fixed") == "fixed"
+        return entry.parameters["membership"] == "joint"
     return position % 8 == 0
 
 

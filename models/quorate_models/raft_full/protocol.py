@@ -52,6 +52,7 @@ class Protocol(Model):
     max_term = Bound(2, minimum=1, doc="highest term")
     max_log = Bound(1, minimum=0, doc="entries per log")
     late = Bound(1, minimum=0, doc="messages that are delayed at the same time")
+    duplication = Param(True, doc="the network may duplicate a late message")
     crashes = Param(0, minimum=0, maximum=16, doc="crashes, each followed by a restart")
 
     async_disk = Param(False, doc="a crash loses the writes since the last sync (3.8, 10.2.1)")
@@ -188,6 +189,7 @@ class Protocol(Model):
     @receive(Request | Reply)
     def duplicate(self, m):
         """The network duplicates a message."""
+        require(self.duplication)
         within(len(self.network) < self.late)
         self.network.send(m)
         self.network.send(m)

@@ -15,7 +15,7 @@ class CountsOldVotes(RaftFull):
     Source: xnnyygn/xraft#33 and andreev-io/little-raft#44
     """
 
-    expected = violates(election_safety, found_at={"max_log": 0})
+    expected = violates(election_safety, found_at={"max_log": 0, "duplication": False})
 
     def handle_request_vote_reply(self, m):
         """Count a vote without comparing its term."""
@@ -75,7 +75,7 @@ class CountsPreVotes(RaftFull):
     Source: dissertation, 9.6
     """
 
-    expected = violates(election_safety, found_at={"pre_vote": True, "max_term": 1, "max_log": 0})
+    expected = violates(election_safety, found_at={"pre_vote": True, "max_term": 1, "max_log": 0, "duplication": False})
 
     def handle_pre_vote_reply(self, m):
         """Count a pre-vote even after the election has started."""

@@ -57,7 +57,8 @@ class CountsOldHeartbeats(Rules):
     """
 
     expected = violates(
-        "only a heartbeat sent after a read confirms it", found_at={"servers": 2, "reads": 2, "max_term": 1}
+        "only a heartbeat sent after a read confirms it",
+        found_at={"servers": 2, "reads": 2, "max_term": 1, "duplication": False},
     )
 
     def confirms_read(self, m):

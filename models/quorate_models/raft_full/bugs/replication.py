@@ -16,7 +16,7 @@ class MatchIndexGoesBack(Rules):
     Source: bakwc/PySyncObj#167 and zhebrak/raftos#25
     """
 
-    expected = violates(match_index_monotone, found_at={"servers": 2, "max_term": 1})
+    expected = violates(match_index_monotone, found_at={"servers": 2, "max_term": 1, "duplication": False})
 
     def advance_match_index(self, i, j, n):
         """Assign the index without comparing it."""
@@ -45,7 +45,10 @@ class TrustsOldAcks(Rules):
     Source: dissertation, 3.3
     """
 
-    expected = violates("only a success of the current term raises matchIndex", found_at={"servers": 2, "max_term": 3})
+    expected = violates(
+        "only a success of the current term raises matchIndex",
+        found_at={"servers": 2, "max_term": 3, "duplication": False},
+    )
 
     def is_current(self, m, role):
         """Let a leader accept a reply of any term."""
@@ -60,7 +63,7 @@ class RollsBackWithoutConflict(RaftFull):
     Source: microsoft/CCF#5991
     """
 
-    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1})
+    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1, "duplication": False})
 
     def append_new_entries(self, m):
         """Replace the suffix even if the log has all the entries."""

@@ -85,7 +85,9 @@ class SnapshotDropsSuffix(RaftFull):
     Source: dissertation, figure 5.3
     """
 
-    expected = violates(no_acknowledged_write_lost, found_at={"snapshots": True, "max_term": 1, "max_log": 2})
+    expected = violates(
+        no_acknowledged_write_lost, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "duplication": False}
+    )
 
     def restore_snapshot(self, m):
         """Discard the log even if it has the snapshot's last entry."""
