@@ -29,6 +29,7 @@ SHIPPED = [
     "paxos-liveness",
     "raft",
     "raft-disks",
+    "raft-full",
     "raft-membership",
     "raft-progress",
     "raft-reads",

@@ -37,7 +37,7 @@ def read_declared_names(spec: str) -> DeclaredNames:
         return DeclaredNames()
     ancestry = list(_walk_ancestry(*model))
     parameters = dict.fromkeys(name for _, node in reversed(ancestry) for name in _attrs_set_by_call(node, PARAM_TYPES))
-    properties = (name for _, node in reversed(ancestry) for name in _properties_in_class_body(node))
+    properties = (name for owner, node in reversed(ancestry) for name in _properties_in_class_body(owner, node))
     return DeclaredNames(tuple(parameters), tuple(dict.fromkeys((*properties, *_listed_properties(*model)))))
 
 
@@ -159,7 +159,7 @@ def _attrs_set_by_call(node: ast.ClassDef, functions: set[str]) -> list[str]:
     ]
 
 
-def _properties_in_class_body(node: ast.ClassDef) -> Iterator[str]:
+def _properties_in_class_body(module: _ModuleAst, node: ast.ClassDef) -> Iterator[str]:
     """Yield the names of the properties in a class body, whether decorated methods or assignments."""
     yield from _attrs_set_by_call(node, PROPERTY_KINDS)
     for stmt in node.body:
@@ -169,8 +169,9 @@ def _properties_in_class_body(node: ast.ClassDef) -> Iterator[str]:
             isinstance(stmt, ast.Assign)
             and isinstance(stmt.value, ast.Name)
             and _bare_name(stmt.targets[0]) == stmt.value.id
+            and stmt.value.id not in module.classes
         ):
-            # `name = name` adopts a property that is defined outside the class.
+            # `name = name` adopts a property that is defined outside the class, unless it names a class such as an enum.
             yield stmt.value.id
 
 
