@@ -171,7 +171,7 @@ def _properties_in_class_body(module: _ModuleAst, node: ast.ClassDef) -> Iterato
             and _bare_name(stmt.targets[0]) == stmt.value.id
             and stmt.value.id not in module.classes
         ):
-            # `name = name` adopts a property that is defined outside the class, unless it names a class such as an enum.
+            # `name = name` adopts a property that is defined outside the class, unless it names an enum or other class.
             yield stmt.value.id
 
 

@@ -179,7 +179,11 @@ def test_warnings_do_not_fail_check(quorate, unused):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", installed_model_names())
+@pytest.mark.parametrize(
+    "name",
+    # Reading the dozens of variants of `raft-full` takes minutes.
+    [pytest.param(name, marks=[pytest.mark.full] if name == "raft-full" else []) for name in installed_model_names()],
+)
 @pytest.mark.sampled
 def test_shipped_models_and_variants_lint_cleanly(quorate, name):
     outcome = quorate("check", name, "--only-read")
