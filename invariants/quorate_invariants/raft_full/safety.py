@@ -1,6 +1,6 @@
 """Raft's safety properties over a whole execution (Ongaro, "Consensus: Bridging Theory and Practice", 2014).
 
-The first five are those of figure 3.2. They read the record that `raft_full.safety` keeps of each term: `elected`,
+The first five come from figure 3.2. They read the record that `raft_full.safety` keeps of each term: `elected`,
 `leader_log` and `committed`. A leader that has crashed or stepped down, and an entry that has been overwritten,
 therefore still count.
 """
@@ -34,7 +34,7 @@ def leader_append_only(old: Any, new: Any) -> bool:
 def log_matching(m: Any) -> bool:
     """Any two logs that ever have an entry with the same index and term are identical up to that entry (3.5).
 
-    Each log is compared with that of the leader that created the entry, which only grows.
+    Each log is compared with the log of the leader that created the entry, which only grows.
     """
     return all(
         m.log[i][: k + 1] == m.leader_log[m.log[i][k].term][: k + 1] for i in m.Server for k in range(len(m.log[i]))

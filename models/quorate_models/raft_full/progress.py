@@ -113,7 +113,7 @@ class Progress(Protocol):
         """The last late message has arrived or is lost, and the network becomes reliable."""
         require(not self.is_stable and len(self.network) == 0)
         self.is_stable = True
-        # Without a majority, only CheckQuorum promises anything.
+        # Without a majority, only the CheckQuorum property applies.
         require(progress.has_majority(self) or self.check_quorum)
 
     def wait_for_network(self):
@@ -191,7 +191,7 @@ class Progress(Protocol):
         return not self.hears_leader[i] and (has_asked_all or not is_campaigning)
 
     def take_turn(self, i):
-        """Count a timeout of the server whose turn it is. Another server's turn starts when that one cannot go on."""
+        """Count a timeout of the server whose turn it is. Another server's turn starts when that turn is over."""
         if self.turn != i:
             require(i not in self.timed_out and self.is_turn_over())
             self.turn = i

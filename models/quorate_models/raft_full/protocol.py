@@ -37,7 +37,7 @@ class Role(Enum):
 
 
 class Membership(Enum):
-    """How the configuration may change."""
+    """The permitted kind of configuration change."""
 
     FIXED = "fixed"
     SINGLE = "single"
@@ -107,7 +107,7 @@ class Protocol(Model):
     current_term = Map(Server, Term, init=0)
     voted_for = Map(Server, Option(Server), init=None)
     log = Map(Server, Entries, init=())
-    # What is on disk
+    # The copy on disk
     disk_term = Map(Server, Term, init=0)
     disk_vote = Map(Server, Option(Server), init=None)
     disk_index = Map(Server, Index, init=0)
@@ -133,7 +133,7 @@ class Protocol(Model):
     read_index = Map(Server, Index, init=0)
     read_acks = Map(Server, Set(Server), init=set())
 
-    # How many of these events have happened in the whole cluster
+    # Event counts for the whole cluster
     crashed = Int(0, crashes, init=0)
     changed = Int(0, changes, init=0)
     reads_begun = Int(0, reads, init=0)
