@@ -55,6 +55,8 @@ class Diagnosis:
 
     obligations: tuple[FailedObligation, ...] = ()
     is_complete: bool = True
+    error: str | None = None
+    """The error that ended the diagnosis, which leaves the proof's verdict as it was."""
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,11 @@ import sys
 import time
 from pathlib import Path
 
+from quorate.host.digest import digest
+
 WINDOWS = sys.platform == "win32"
+MAX_NAME_BYTES = 120
+"""The length limit of generated names. It leaves room for a suffix on eCryptfs, whose limit is 143 bytes."""
 _DEVICE_NAME = re.compile(r"(con|prn|aux|nul|(com|lpt)[0-9¹²³])(?=\.|$)", re.IGNORECASE)
 _RETRY_DELAYS = (0.01, 0.05, 0.2, 0.5, 1.0)
 
@@ -27,8 +31,18 @@ def relative_path(path: str | os.PathLike[str], start: str | os.PathLike[str] = 
 
 
 def safe_file_name(name: str) -> str:
-    """Prefix an underscore if Windows would treat the name as a device, as it does `aux` and `nul.svg`."""
-    return f"_{name}" if WINDOWS and _DEVICE_NAME.match(name) else name
+    """Adapt a name without special characters to every file system, because output is copied between systems.
+
+    A long name is shortened, and ends in a digest that keeps it unique. A name that Windows treats as a device, such as
+    `aux` or `nul.svg`, gets a leading underscore.
+    """
+    if _DEVICE_NAME.match(name):
+        name = f"_{name}"
+    encoded = name.encode()
+    if len(encoded) <= MAX_NAME_BYTES:
+        return name
+    suffix = f"-{digest(encoded)[:10]}"
+    return encoded[: MAX_NAME_BYTES - len(suffix)].decode(errors="ignore") + suffix
 
 
 def replace_file(source: Path, target: Path) -> None:

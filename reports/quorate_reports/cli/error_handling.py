@@ -90,16 +90,16 @@ def _save_traceback(error: Exception, folder: Path | None) -> Path | None:
 
     lines = [f"{sys.argv}\n", f"Python {sys.version} on {sys.platform}\n\n"]
     text = "".join([*lines, *traceback.format_exception(error)])
-    # The requested folder may itself be the cause of the error.
-    for directory in (folder, Path(tempfile.gettempdir())):
+    # The requested folder may itself be the cause of the error. None selects the temporary folder.
+    for directory in (folder, None):
         try:
             if directory is not None:
                 directory.mkdir(parents=True, exist_ok=True)
-                with tempfile.NamedTemporaryFile(
-                    "w", dir=directory, prefix="quorate-error-", suffix=".txt", delete=False, encoding="utf-8"
-                ) as file:
-                    file.write(text)
-                return Path(file.name)
+            with tempfile.NamedTemporaryFile(
+                "w", dir=directory, prefix="quorate-error-", suffix=".txt", delete=False, encoding="utf-8"
+            ) as file:
+                file.write(text)
+            return Path(file.name)
         except OSError:
             continue
     return None

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Source, Trace
 from quorate.execution.trace_model import model_for_trace
 from quorate.host.user_files import require_replaceable, write_user_file
@@ -49,17 +50,16 @@ def try_save_traces(
 ) -> tuple[tuple[Path, ...], str | None]:
     """Save traces, recording in each its model's `source` and the command that reproduces it.
 
-    Returns the paths written, and an error message if a file could not be written.
+    Returns the paths written, and an error message if a file could not be drawn or written.
     """
     paths: list[Path] = []
-    try:
+    errors: list[str] = []
+    with OptionalStep(f"cannot be saved in {folder}", errors.append):
         annotated = [replace(trace, reproduce=reproduce, source=source) for trace in traces]
         for path in save_traces(annotated, folder, model):
             paths.append(path)
-    except OSError as error:
-        subject = f"the trace files after {paths[-1].name}" if paths else "the trace"
-        return tuple(paths), f"{subject} cannot be saved in {folder}: {error.strerror or error}"
-    return tuple(paths), None
+    subject = f"the trace files after {paths[-1].name}" if paths else "the trace"
+    return tuple(paths), f"{subject} {errors[0]}" if errors else None
 
 
 def default_out_folder(spec: str) -> Path:
@@ -117,8 +117,20 @@ def require_report_file(path: Path, option: str) -> None:
 def save_report(path: Path, text: str) -> None:
     """Write an HTML or SVG report, creating its folder. Raises UsageError."""
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        write_user_file(path, text.encode(errors="backslashreplace"))
+        _write_report(path, text)
     except OSError as error:
         message = f"the report cannot be saved as {path}: {error.strerror or error}"
         raise UsageError(message, hint="choose another file name") from None
+
+
+def try_save_report(path: Path, render: Callable[[], str], report_error: Callable[[str], None]) -> bool:
+    """Render and write a report that accompanies a verdict. Return False, after reporting the error, if that fails."""
+    with OptionalStep(f"the report cannot be saved as {path}", report_error):
+        _write_report(path, render())
+        return True
+    return False
+
+
+def _write_report(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    write_user_file(path, text.encode(errors="backslashreplace"))

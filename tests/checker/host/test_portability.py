@@ -46,10 +46,15 @@ def test_environment_variable_is_unset_after_the_command(monkeypatch, name, expe
     assert shell.with_env_var("N", "1:2", "pytest") == expected
 
 
-def test_device_names_are_avoided_on_windows_only(monkeypatch):
+@pytest.mark.parametrize("letter", ["p", "é", "票"])
+def test_long_names_are_shortened_and_stay_distinct(letter):
+    names = {files.safe_file_name(letter * 300 + ending) for ending in "12"}
+    assert len(names) == 2
+    assert all(name.startswith(letter * 30) and len(f"{name}.trace.json".encode()) <= 143 for name in names)
+
+
+def test_device_names_are_avoided_on_every_platform():
     names = ["aux", "NUL.svg", "com1", "consistent", "auxiliary"]
-    assert list(map(files.safe_file_name, names)) == names
-    monkeypatch.setattr(files, "WINDOWS", True)
     assert list(map(files.safe_file_name, names)) == ["_aux", "_NUL.svg", "_com1", "consistent", "auxiliary"]
 
 

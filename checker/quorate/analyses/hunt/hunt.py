@@ -8,7 +8,7 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import Strategy, Values, plan_hunt
@@ -17,13 +17,16 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated
-from quorate.language.loading.property_selection import select_properties
+from quorate.language.loading.property_selection import select_properties, usable_lemmas, with_selected_lemmas
+from quorate.language.model import Model
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 
 FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS: 1.0}
 """The seconds that a search gets in the first round, not counting compilation."""
+HISTORY_SHARE = 0.25
+"""The part of a hunt's time that is reserved for goals that read history variables, if it has other goals too."""
 
 
 @dataclass(frozen=True)
@@ -51,10 +54,40 @@ def hunt(
     """Look for a violation of the safety `properties` (all by default) for at most `seconds` of CPU time.
 
     The parameters `free` are raised beyond the assignments `searched`, and the others keep their values in `build`.
+    Like the goals of a proof, `properties` may name lemmas.
     """
+    plan = plan_hunt(build.model, free, searched)
+    # History variables multiply the states, so the goals that do not read them are searched without them.
+    plain, over_history = _split_goals(build.model, properties)
+    reserved = seconds * HISTORY_SHARE if over_history else 0.0
+    first = _run_plan(build, plain, plan, seconds - reserved, interrupted, on_progress)
+    if first.violation is not None:
+        return first
+    second = _run_plan(build, over_history, plan, seconds - first.seconds, interrupted, on_progress)
+    return replace(second, instances=max(first.instances, second.instances), seconds=first.seconds + second.seconds)
+
+
+def _split_goals(model: Model, names: Sequence[str] | None) -> tuple[list[str], list[str]]:
+    """Return the safety goals among `names` that read no history variable, and those that do."""
+    readers = {lemma.name for lemma in model._meta.model_lemmas()} - {lemma.name for lemma in usable_lemmas(model)}
+    others = None if names is None else [name for name in names if name not in readers]
+    selected = select_properties(with_selected_lemmas(model, others), others)
+    return [prop.name for prop in selected if prop._is_provable], [name for name in names or () if name in readers]
+
+
+def _run_plan(
+    build: ModelBuild,
+    safety: Sequence[str],
+    plan: Sequence[tuple[Strategy, Values]],
+    seconds: float,
+    interrupted: Callable[[], bool],
+    on_progress: Callable[[str], None],
+) -> HuntResult:
+    """Run the plan's searches in rounds, until one finds a violation, all have finished or time is up."""
+    if not safety:
+        return HuntResult(instances=0, seconds=0.0)
     started = time.process_time()
-    safety = [prop.name for prop in select_properties(build.model, properties, temporal=False) if prop._is_provable]
-    plan = plan_hunt(build.model, free, searched) if safety else []
+    build = build.with_selected_lemmas(safety)
     tried: list[Values] = []
     for growth in (2**number for number in itertools.count()):
         unfinished = []

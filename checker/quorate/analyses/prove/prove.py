@@ -23,6 +23,7 @@ from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.analyses.prove.session import ProofSession
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import LoadError, ParameterError, did_you_mean, join_names
+from quorate.data.obligations import Diagnosis
 from quorate.data.proof_results import ProofResult, SkippedProperty
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
@@ -139,7 +140,7 @@ def prove(
                 session.candidates = [*candidates, *inference.lemmas]
                 # More hypotheses can make z3 time out on goals that it proved before, so keep the better attempt.
                 # Of two equal attempts, a diagnosed one has more to say.
-                best = max(attempt(), best, key=lambda tried: (tried.ranking_key, bool(tried.diagnosis.obligations)))
+                best = max(attempt(), best, key=lambda tried: (tried.ranking_key, tried.diagnosis != Diagnosis()))
                 inferred += inference.rendered
         failure = session.find_failure(build, best, explore_time)
     skipped = skipped_properties(model, properties)

@@ -27,7 +27,8 @@ from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError
-from quorate.data.obligations import CompleteSearch, Finding
+from quorate.data.obligations import CompleteSearch, Diagnosis, Finding
+from quorate.data.optional_step import OptionalStep
 from quorate.data.reasons.parameterized import LemmaNotEncodable
 from quorate.data.reasons.unproved import ProvedForInstance
 from quorate.data.reasons.vacuous import (
@@ -125,7 +126,11 @@ class ProofSession:
         # Imported lazily because a proof that succeeds does not need it.
         from quorate.analyses.prove.diagnosis.diagnose import diagnose
 
-        diagnosis = diagnose(failed, build, free, Deadline(seconds, self.stopped, time.process_time), self.log)
+        errors: list[str] = []
+        with OptionalStep("the diagnosis failed", errors.append):
+            diagnosis = diagnose(failed, build, free, Deadline(seconds, self.stopped, time.process_time), self.log)
+        if errors:
+            return dataclasses.replace(attempt, diagnosis=Diagnosis(is_complete=False, error=errors[0]))
         given = build.model._meta.parameter_values
         for obligation in diagnosis.obligations:
             if obligation.finding is not Finding.FALSE or obligation.property not in attempt.goal_results:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +18,7 @@ from quorate.data.verdict import Inconclusive, Violated
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.progress import ProgressLine
 from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
-from quorate_reports.cli.save_trace import default_out_folder, save_report, try_save_traces
+from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.commands.check.spill_to_disk import should_spill, unused_store_folder
@@ -140,11 +141,10 @@ class CheckRunner:
             return check
         from quorate_reports.commands.check.html import check_to_html
 
-        page = check_to_html(check.result, reproduce=check.reproduce, notes=check.notes, model=check.instance)
-        try:
-            save_report(path, page)
-        except UsageError as error:
-            self._report_save_error(error.message)
+        render = partial(
+            check_to_html, check.result, reproduce=check.reproduce, notes=check.notes, model=check.instance
+        )
+        if not try_save_report(path, render, self._report_save_error):
             return check
         return replace(check, files=(*check.files, path))
 

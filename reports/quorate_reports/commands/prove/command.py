@@ -195,6 +195,8 @@ class ProveCommand:
             infers_lemmas=not self.options.without and self.options.k is None,
             **self.limits,
         )
+        if result.diagnosis.error is not None:
+            self.errors.line(("error: ", BAD), result.diagnosis.error, wraps=False)
         files = self._save_traces(counterexample_traces(result), reproduce, type(instance))
         if self.options.is_json:
             self._write_json(proof_result_to_data(result, reproduce=reproduce, files=files))

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 import quorate
 from quorate.data.errors import InternalError, QuorateError, join_names
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.language.generated_steps import step_label
 from quorate_reports.cli.faults import load_with_faults
@@ -90,18 +91,28 @@ def _size(outcome: EntryOutcome) -> tuple[bool, int]:
 def _describe_change(
     checks: Sequence[EntryOutcome], deadline: float, interrupted: Callable[[], bool]
 ) -> BehaviorChange:
-    entry = checks[0].entry
     notes = [f"note: {check.upgrade_note}" for check in checks if check.upgrade_note is not None]
     facts = list(dict.fromkeys([*notes, *(fact for check in checks for fact in check.changes.facts)]))
     recounted = list(dict.fromkeys(action for check in checks for action in check.changes.recounted_actions))
     # Without the old version, the changed actions cannot be told from those that merely run in other states.
     by_counts = [f"the number of steps changed for {join_names(recounted)}"] if recounted else []
     change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
+    errors: list[str] = []
+    with OptionalStep("not compared with the previous version", errors.append):
+        change = _with_executions(change, facts, deadline, interrupted)
+    return replace(change, lines=(*change.lines, *errors))
+
+
+def _with_executions(
+    change: BehaviorChange, facts: Sequence[str], deadline: float, interrupted: Callable[[], bool]
+) -> BehaviorChange:
+    """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
+    entry = change.checks[0].entry
     revision = last_changed_revision(Suite(entry.suite, ()).lock)
     command = None if revision is None else entry.diff_command(revision)
     if revision is None:
         return _with_line(change, "with the model and its baseline in git, this report also shows example executions")
-    is_partial, states = _size(checks[0])
+    is_partial, states = _size(change.checks[0])
     if command is None or is_partial:
         return change
     change = replace(change, command=command)

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Exit, NothingCheckedError, UsageError
+from quorate.data.optional_step import OptionalStep
 from quorate.data.reasons.advice import BaselineDiffers, BigChecksSkipped, ChecksNotInBaseline, describe_note
 from quorate.host.processes import default_workers
 from quorate.host.user_files import write_user_file
@@ -141,7 +142,9 @@ class TestCommand:
             notes.append(describe_note(BigChecksSkipped(big)))
         if options.only and len(outcomes) < len(entries):
             notes.append(f"the answer covers only the {len(outcomes)} of {len(entries)} checks that --only selects")
-        vacuous = self._find_vacuous(suites, answer)
+        vacuous = None
+        with OptionalStep("the search for invariants that cannot fail did not finish", notes.append):
+            vacuous = self._find_vacuous(suites, answer)
         return SuiteReport(
             suite=_run_name(suites),
             answer=answer,

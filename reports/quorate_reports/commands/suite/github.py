@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from quorate.data.errors import QuorateError, Span, join_names
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.commands.suite.outcome import EntryOutcome
@@ -17,7 +18,6 @@ from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.formats.github import annotation, definition_spans, suspend_workflow_commands
 from quorate_reports.formats.markdown import code_span, escape_markdown
-from quorate_reports.text.console import BAD
 from quorate_reports.text.wording import pluralize, trace_headline
 
 MAX_SUMMARY_BYTES = 500_000
@@ -28,14 +28,20 @@ def write_for_github(report: SuiteReport, text: SuiteTextWriter) -> None:
     """Write the text report and the annotations, and append to the job summary if GitHub provides one."""
     with suspend_workflow_commands(text.page):
         text.write(report)
-    for line in github_annotations(report):
+    annotations: list[str] = []
+    with OptionalStep("some annotations are missing", text.report_error):
+        annotations.extend(github_annotations(report))
+    for line in annotations:
         text.page.verbatim(line)
     if path := os.environ.get("GITHUB_STEP_SUMMARY"):
-        try:
-            with Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file:
-                file.write(format_job_summary(report))
-        except OSError as error:
-            text.errors.line(("error: ", BAD), f"{path} cannot be written: {error.strerror}", wraps=False)
+        summary = format_markdown(report) + "\n"
+        with OptionalStep("the diagrams of the job summary cannot be drawn", text.report_error):
+            summary = format_job_summary(report)
+        with (
+            OptionalStep(f"{path} cannot be written", text.report_error),
+            Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file,
+        ):
+            file.write(summary)
 
 
 def github_annotations(report: SuiteReport) -> Iterator[str]:

@@ -7,8 +7,10 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.data.errors import join_names
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
+from quorate.language.model import Model
 from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.commands.suite.answer import FoundBug
 from quorate_reports.commands.suite.config import SuiteEntry
@@ -21,7 +23,7 @@ HUNT_SECONDS = 120.0
 
 
 class BugHunter:
-    """The hunts of one run. `notes` describes those that found nothing."""
+    """The hunts of one run. `notes` describes those that failed or found nothing."""
 
     def __init__(
         self, outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
@@ -34,6 +36,11 @@ class BugHunter:
 
     def hunt(self, lost: EntryOutcome) -> FoundBug | None:
         """Look for a violation of any safety property of the model, by raising the parameters that were `any`."""
+        with OptionalStep("the hunt for a bug failed", self.notes.append):
+            return self._hunt(lost)
+        return None
+
+    def _hunt(self, lost: EntryOutcome) -> FoundBug | None:
         entry = lost.entry
         unproved = [item for item in lost.properties if not isinstance(item.verdict, Proved)]
         # A failed liveness proof has already searched small instances for a lasso.
@@ -46,11 +53,12 @@ class BugHunter:
 
         model = load_with_faults(entry.spec, entry.faults)
         free, (point,) = expand_parameters(entry, model)
+        instance = model(**point)
         result = hunt(
-            ModelBuild(model(**point)),
+            ModelBuild(instance),
             free,
             self._searched_values(lost),
-            properties=self._claimed_properties(entry),
+            properties=self._claimed_properties(entry, instance),
             seconds=min(self.seconds_left, entry.limits.get("max_time", HUNT_SECONDS)),
             interrupted=self.interrupted,
             on_progress=self.on_progress,
@@ -78,7 +86,7 @@ class BugHunter:
                 searched.append({**facts.numbers, **({} if facts.nodes is None else {facts.nodes: facts.size})})
         return searched
 
-    def _claimed_properties(self, proof: SuiteEntry) -> list[str]:
+    def _claimed_properties(self, proof: SuiteEntry, instance: Model) -> list[str]:
         """Return the safety properties that the suite expects the model to have. It may leave out false ones."""
         results = [
             item
@@ -86,7 +94,10 @@ class BugHunter:
             if outcome.entry.spec == proof.spec and outcome.entry.verdict != "violated"
             for item in outcome.properties
         ]
-        return list(dict.fromkeys(item.name for item in results if item.kind in ("invariant", "step_invariant")))
+        claimed = {item.name for item in results}
+        # A check with other parameters or faults can have properties that this instance lacks.
+        declared = (*instance._meta.model_properties(), *instance._meta.model_lemmas())
+        return [prop.name for prop in declared if prop._is_provable and prop.name in claimed]
 
 
 def _format_check(entry: SuiteEntry) -> str:

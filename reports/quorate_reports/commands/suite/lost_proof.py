@@ -23,6 +23,8 @@ def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
     lines += [f"no proof for any size: {diagnostic.message}" for diagnostic in result.refused[:1]]
     if result.complete_search is not None:
         lines.append(describe_complete_search(result.complete_search))
+    if result.diagnosis.error is not None:
+        lines.append(result.diagnosis.error)
     if obligations := result.diagnosis.obligations:
         for obligation in obligations[:MAX_OBLIGATIONS]:
             lines.append(f"{obligation_headline(obligation)}. {' '.join(explain_obligation(obligation, result))}")

@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 from quorate.data.errors import Exit, QuorateError, UsageError
 from quorate.data.results import Progress
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.suite.config import SuiteEntry
+from quorate_reports.commands.suite.config import SuiteEntry, resolve_spec
 from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.runner import run_entry
 
@@ -25,7 +25,7 @@ def run_entries(
 ) -> Iterator[EntryOutcome]:
     """Yield outcomes as checks finish. Once `interrupted`, running checks end as inconclusive and no more start.
 
-    Proofs for any size run last. They are skipped if a search has found a safety violation in their model or a
+    Proofs for any size run last. They are skipped if a check has found a safety violation in their model or a
     subclass, because the answer is then known and a failing proof can take minutes.
 
     Raises UsageError if a worker process is killed, for example because the system ran out of memory.
@@ -34,14 +34,25 @@ def run_entries(
     others = [entry for entry in entries if not _is_general_proof(entry)]
     unsafe_models = set()
     for outcome in _run_batch(others, workers, interrupted, notify):
-        if outcome.is_unexpected_violation and outcome.verdict == "violated" and outcome.exit_code == Exit.SAFETY:
-            unsafe_models.add(outcome.entry.spec)
+        if (spec := _unsafe_model(outcome)) is not None:
+            unsafe_models.add(spec)
         yield outcome
     skipped = [entry for entry in proofs if any(_is_or_extends(spec, entry.spec) for spec in unsafe_models)]
     for entry in skipped:
-        reason = "skipped, because a search found a violation in this model"
+        reason = "skipped, because a check found a violation in this model"
         yield EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=(reason,), is_skipped=True)
     yield from _run_batch([entry for entry in proofs if entry not in skipped], workers, interrupted, notify)
+
+
+def _unsafe_model(outcome: EntryOutcome) -> str | None:
+    """Return the spec of the model in which a check found an unexpected safety violation of any kind, or None."""
+    trace = outcome.counterexample
+    # A scenario that has become impossible has a trace too, but violates nothing.
+    if not outcome.is_unexpected_violation or outcome.exit_code == Exit.LIVENESS or outcome.verdict == "forbidden":
+        return None
+    if outcome.entry.engine == "replay":
+        return None if trace is None or trace.source is None else resolve_spec(outcome.entry.folder, str(trace.source))
+    return outcome.entry.spec
 
 
 def _is_or_extends(spec: str, base: str) -> bool:

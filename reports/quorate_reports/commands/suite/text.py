@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.data.errors import UsageError
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, save_report, try_save_traces
+from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, try_save_report, try_save_traces
 from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.suite.behavior import BehaviorChange
 from quorate_reports.commands.suite.config import SuiteEntry
@@ -163,21 +163,23 @@ class SuiteTextWriter:
 
     def _save_trace(self, entry: SuiteEntry, trace: Trace, name: str, *, with_graph: bool) -> tuple[Path, ...]:
         folder = (self.folder or Path(DEFAULT_OUT_FOLDER)) / name
-        model = load_with_faults(entry.spec, entry.faults) if with_graph else None
-        paths, failure = try_save_traces([trace], folder, entry.command, trace_source(entry.model, entry.faults), model)
-        if failure is not None:
-            self.errors.line(("error: ", BAD), failure, wraps=False)
+        paths: tuple[Path, ...] = ()
+        with OptionalStep(f"the trace cannot be saved in {folder}", self.report_error):
+            model = load_with_faults(entry.spec, entry.faults) if with_graph else None
+            source = trace_source(entry.model, entry.faults)
+            paths, failure = try_save_traces([trace], folder, entry.command, source, model)
+            if failure is not None:
+                self.report_error(failure)
         return paths
 
     def _save_page(self, report: SuiteReport) -> None:
         path = (self.folder or Path(DEFAULT_OUT_FOLDER)) / REPORT_FILENAME
-        try:
-            save_report(path, render_suite_page(report))
-        except UsageError as error:
-            # Scripts rely on the exit code, so a read-only folder does not change it.
-            self.errors.line(("error: ", BAD), error.message, wraps=False)
-            return
-        self.page.verbatim(f"report: {path}")
+        if try_save_report(path, lambda: render_suite_page(report), self.report_error):
+            self.page.verbatim(f"report: {path}")
+
+    def report_error(self, message: str) -> None:
+        """Print the error of an optional step. Scripts rely on the exit code, so it does not change."""
+        self.errors.line(("error: ", BAD), printable(message), wraps=False)
 
 
 def _is_unchanged_violation(outcome: EntryOutcome) -> bool:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate import Bool, Bound, Int, Map, Model, Node, Param, action, invariant, require, within
+from quorate import Bool, Bound, History, Int, Map, Model, Node, Param, action, invariant, require, within
 from quorate.analyses.hunt.hunt import hunt
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import plan_hunt
@@ -110,3 +110,40 @@ def test_the_novelty_search_finds_a_violation_in_few_states(model, steps):
     options = SearchOptions(Limits(max_states=50_000), never, threads=1)
     with Exploration(ModelBuild(model), model.model_properties(), options, NoveltySearch) as exploration:
         assert len(exploration.result().trace.steps) - 1 == steps
+
+
+@invariant
+def stays_low(m):
+    return all(m.round[n] < 3 for n in m.N)
+
+
+@invariant
+def never_was_high(m):
+    return not m.was_high
+
+
+@invariant
+def is_in_range(m):
+    return all(m.round[n] <= m.max_round for n in m.N)
+
+
+class Recorded(Rounds):
+    was_high = History(Bool(init=False))
+    lemmas = [stays_low, never_was_high, is_in_range]
+
+    def advance(self, n):
+        super().advance(n)
+        if self.round[n] >= 3:
+            self.was_high = True
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    "goals", [["never_was_high"], ["stays_low"], ["never_was_high", "is_in_range"], ["stay_close", "never_was_high"]]
+)
+def test_the_goals_may_be_lemmas_with_or_without_history(goals):
+    """Regression: a lemma among a proof's goals ended the run with "has no property"."""
+    result = hunt(
+        ModelBuild(Recorded), ["max_round"], [{"max_round": 2}], properties=goals, seconds=600, interrupted=never
+    )
+    assert result.violation.trace.property == goals[0]

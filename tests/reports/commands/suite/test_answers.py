@@ -309,3 +309,65 @@ def test_a_hunt_turns_a_lost_proof_into_a_counterexample_and_a_check(quorate, tm
     assert "guests = 9" in added
     Path("quorate.toml").write_text(added)
     assert quorate("test", "-q", "--workers", "1").code == Exit.SAFETY
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    ("statement", "keys", "code"),
+    [
+        ("assert self.is_free()", "", Exit.ASSERTION),
+        ("require(1 // (1 if self.is_free() else 0) == 1)", "", Exit.MODEL_FAULT),
+        ("assert self.is_free()", 'engine = "simulate"\nwalks = 100', Exit.ASSERTION),
+        ("pass", 'forbid = "enter, enter"', Exit.SAFETY),
+    ],
+)
+def test_every_kind_of_safety_violation_skips_the_proof(run_suite, statement, keys, code):
+    Path("quorate.toml").write_text(PROOF + SEARCH.replace('"2..4"', "2") + keys)
+    edit(GUARD, statement)
+    report = json.loads(run_suite("--format", "json").out)
+    assert (report["exit_code"], report["checks"][0]["verdict"]) == (code, "not run")
+
+
+def test_trace_of_a_check_with_a_long_name_is_saved(run_suite):
+    name = "guests" * 50
+    Path("room.py").write_text(MODEL.replace("guests", name).replace(GUARD, "pass"))
+    Path("quorate.toml").write_text(SEARCH.replace('guests = "2..4"', f"{name} = 2"))
+    assert run_suite().code == Exit.SAFETY
+    assert len(list(Path("quorate-out").glob("*/alone.trace.json"))) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("step", "answer"),
+    [
+        ("quorate.analyses.hunt.hunt.hunt", "Undecided"),
+        ("quorate.analyses.prove.diagnosis.diagnose.diagnose", "Undecided"),
+        ("quorate_reports.commands.suite.behavior.open_model", "Verified"),
+        ("quorate.analyses.check.vacuity.validity.check_validity", "Verified"),
+        ("quorate_reports.diagrams.sequence.svg.sequence_to_svg", "Broken"),
+        ("quorate_reports.cli.save_trace.write_user_file", "Broken"),
+        ("quorate_reports.commands.suite.html.render_page", "Broken"),
+        ("quorate_reports.commands.suite.github.sequence_to_mermaid", "Broken"),
+    ],
+)
+def test_error_in_an_optional_step_is_reported_with_the_answer(step, answer, run_suite, monkeypatch):
+    def fail(*arguments, **options):
+        raise RuntimeError("planted")
+
+    guard, code = {
+        "Undecided": (UNSAFE_IN_LARGE_ROOMS, Exit.INCONCLUSIVE),
+        "Verified": ("require(self.is_free() or self.inside[g])", Exit.VACUOUS),
+        "Broken": ("pass", Exit.SAFETY),
+    }[answer]
+    Path("quorate.toml").write_text(PROOF if answer == "Undecided" else SEARCH.replace('"2..4"', "2"))
+    if answer == "Verified":
+        run_suite("--update")
+        commit()
+    edit(GUARD, guard)
+    monkeypatch.setenv("GITHUB_STEP_SUMMARY", "summary.md")
+    monkeypatch.setattr(step, fail)
+    result = run_suite("--format", "github", "--max-time", "20")
+    assert result.code == code
+    assert f" {answer}: " in result.out
+    assert "planted" in result.out + result.err
+    assert answer in Path("summary.md").read_text()
