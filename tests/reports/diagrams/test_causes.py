@@ -5,6 +5,7 @@ import json
 from dataclasses import replace
 
 import pytest
+from bs4 import BeautifulSoup
 
 from quorate import (
     Bool,
@@ -136,10 +137,13 @@ def test_a_key_is_no_actor():
 
 
 def test_the_timeline_of_a_page_starts_with_the_failing_step(stale):
-    timeline = trace_to_html(stale).partition('class="timeline"')[2]
-    failing, _, steps = timeline.partition("All steps")
-    assert failing.count("value blamed") == 2
-    assert steps.count("entry cause") == 2
+    timeline = BeautifulSoup(trace_to_html(stale), "html.parser").select_one(".timeline")
+    first, *rows = timeline.select(".entry")
+    calls = [row.strong.text for row in rows]
+    assert first.strong.text == calls[4]
+    assert "k2" in calls[4]
+    assert [value.text.replace(" ", "") for value in first.select(".blamed")] == ["truth[k1]=2✗", "copy[k1]=1✗"]
+    assert [number for number, row in enumerate(rows) if "last write" in row.text] == [2, 3]
 
 
 class Cluster(Model):

@@ -31,6 +31,7 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError
 from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.data.reasons.unproved import PossibleCti
 from quorate.data.verdict import Violated
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
@@ -271,29 +272,36 @@ class SpareHistory(Small):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
-    "model",
+    ("model", "obstacle"),
     [
-        Teams,
-        Member,
-        Stored,
-        Copied,
-        Tail,
-        Shorter,
-        Boxed,
-        Crowd,
-        Seats,
-        FullAtOnce,
-        Spare,
-        Counted,
-        SpareHistory,
-        LongKey,
-        Halved,
-        Unassigned,
-        Quartic,
+        (Teams, "refused: cannot test whether a value of Set(N) is in"),
+        (Member, "push breaks fits"),
+        (Stored, "push may fail: range"),
+        (Copied, "push breaks fits"),
+        (Tail, "push breaks fits"),
+        (Shorter, "refused: cannot test whether a value of Seq"),
+        (Boxed, "push breaks fits"),
+        (Crowd, "join breaks small"),
+        (Seats, "start may fail: range"),
+        (FullAtOnce, "join breaks included"),
+        (Spare, "k is at most 9"),
+        (Counted, "k is at most 9"),
+        (SpareHistory, "refused: cannot encode spare: this history variable is valid only if 1 <= k <= 9"),
+        (LongKey, "refused: cannot encode push: unsupported access to a map"),
+        (Halved, "refused: cannot encode k / 2"),
+        (Unassigned, "start may fail: unassigned"),
+        (Quartic, "push may fail: range"),
     ],
 )
-def test_a_claim_that_fails_only_at_a_large_size_is_not_proved_outright(model):
-    assert not is_proved_outright(model)
+def test_a_claim_that_fails_only_at_a_large_size_is_not_proved_outright(model, obstacle):
+    """The prover must name the obstacle. A timeout or an unrelated refusal would hide a wrong encoding."""
+    result = attempt(model)
+    obstacles = [f"refused: {diagnostic.message}" for diagnostic in result.unsupported]
+    obstacles += [f"{gap.action} breaks {gap.property}" for gap in result.gaps if gap.why == PossibleCti()]
+    assert bool(result.goals) != bool(obstacles)
+    obstacles += [f"{failure.action} may fail: {failure.kind}" for failure in result.assumptions.failures]
+    obstacles += [f"k is at most {free.maximum}" for free in result.assumptions.scope.free if free.is_restricted]
+    assert any(text.startswith(obstacle) for text in obstacles), obstacles
 
 
 @pytest.mark.parametrize("model", [Spare, Counted])

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.check.vacuity import validity
+from quorate.analyses.check.vacuity import decide
 from quorate.data.errors import Exit
 from quorate_reports.cli.app import run
 
@@ -79,6 +79,21 @@ def is_exclusive(m):
 
 class Unlisted(Room):
     properties = [is_exclusive]
+"""
+PIGEONS = """\
+from quorate import Int, Map, Model, action, invariant
+
+
+class Pigeons(Model):
+    hole = Map(Int(0, 3), Int(0, 2), init=0)
+
+    @action(p=Int(0, 3), h=Int(0, 2))
+    def move(self, p, h):
+        self.hole[p] = h
+
+    @invariant
+    def no_room(self):
+        return any(p != q and self.hole[p] == self.hole[q] for p in range(4) for q in range(4))
 """
 SIZED_MODELS = """\
 from quorate import Bool, Int, Map, Model, Node, Param, Seq, action, invariant, require
@@ -222,11 +237,14 @@ def test_proof_exempts_an_invariant_only_if_it_generalizes(run_suite, model, mod
 
 
 @pytest.mark.slow
-def test_undecided_invariant_is_examined_once_and_not_reported(run_suite, monkeypatch):
-    questions = []
-    monkeypatch.setattr(validity, "check_validity", lambda conditions, *_: questions.append(conditions) or [None])
-    assert json.loads(run_suite(SMALL + check("Hall", 1), "--format", "json").out)["cannot_fail"] == []
-    assert len(questions) == 1
+@pytest.mark.parametrize(("solver_steps", "reported"), [(decide.Z3_RESOURCE_LIMIT, ["no_room"]), (1, [])])
+def test_vacuous_invariant_is_reported_only_if_z3_decides_it(solver_steps, reported, run_suite, monkeypatch, tmp_path):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.setattr(decide, "Z3_RESOURCE_LIMIT", solver_steps)
+    Path("pigeons.py").write_text(PIGEONS)
+    report = json.loads(run_suite('[[check]]\nmodel = "pigeons.py"', "--format", "json").out)
+    assert report["answer"] == "verified"
+    assert [item["property"] for item in report["cannot_fail"]] == reported
 
 
 @pytest.mark.slow
