@@ -32,15 +32,16 @@ MARKERS ?= not full
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-newest test-lowest test-browser coverage lock lint docs site playground gallery benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser coverage lock lint style types docs site playground gallery benchmark wheel clean
 .NOTPARALLEL:
 
 help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
-	@echo "make test        the first tier of tests, in under three minutes"
+	@echo "make test        the first tier of tests, in about three minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "make test-both   both tiers"
-	@echo "make test-full   all tests, with new random examples each time"
+	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
+	@echo "make test-random the property-based tests, with many new examples each time"
 	@echo "make test-newest both tiers, with the newest release of every dependency"
 	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser test the WebAssembly engine and the playground"
@@ -77,8 +78,30 @@ test-slow: $(DEV)
 test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
+# The shards of the full tier. Each takes at most 30 minutes on two cores, and `others` has all remaining tests.
+SHARDS := checker conformance models suites raft-full planted others
+shard.checker     := tests/checker
+shard.conformance := tests/conformance
+shard.suites      := $(addprefix tests/models/test_,every_suite.py planted_edits.py suite_vacuity.py)
+shard.raft-full   := $(addprefix tests/models/test_,raft_full.py raft_full_proof.py)
+shard.models      := tests/models $(addprefix --ignore=,$(shard.suites) $(shard.raft-full))
+shard.planted     := tests/planted
+shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted)
+FULL_TIER := $(PYTEST) --timeout=1500
+
 test-full: $(DEV)
-	@$(PYTEST) -m "full or not full" --hypothesis-profile=full
+ifdef TESTS
+	$(if $(SHARD),$(error Give either TESTS or SHARD))
+	@$(FULL_TIER) -m "full or not full" $(TESTS)
+else ifdef SHARD
+	@$(FULL_TIER) -m full $(or $(shard.$(SHARD)),$(error There is no shard $(SHARD). Choose from: $(SHARDS)))
+else
+	@failed=; for shard in $(SHARDS); do $(MAKE) test-full SHARD=$$shard || failed="$$failed $$shard"; done; \
+		test -z "$$failed" || { echo "Failed shards:$$failed" >&2; exit 1; }
+endif
+
+test-random: $(DEV)
+	@$(PYTEST) -m hypothesis --hypothesis-profile=random $(TESTS)
 
 test-browser: $(DEV) playground
 	@node tests/conformance/browser.mjs $(PYODIDE) \
@@ -107,9 +130,13 @@ lock: $(DEV)
 	@$(COMPILED) --upgrade --output-file $(LOCK) pyproject.toml
 	@$(COMPILED) --resolution lowest-direct --output-file $(LOWEST) pyproject.toml
 
-lint: $(DEV)
+lint: style types
+
+style: $(DEV)
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
+
+types: $(DEV)
 	$(BIN)/mypy
 
 docs: $(RUNTIME)

@@ -15,10 +15,10 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 # The quick profile is deterministic and has no deadlines, so neither a new example nor a slow machine fails an
-# unrelated change. The full profile draws many new examples.
+# unrelated change. The random profile draws many new examples.
 untimed = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
 settings.register_profile("quick", untimed, derandomize=True, max_examples=20, database=None)
-settings.register_profile("full", untimed, derandomize=False, max_examples=2_000)
+settings.register_profile("random", untimed, derandomize=False, max_examples=2_000)
 settings.load_profile("quick")
 
 WEEK = 7 * 24 * 3600

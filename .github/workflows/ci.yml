@@ -13,16 +13,19 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  tests:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
-        with:
-          python-version: "3.11"
-      - run: sudo apt-get update -q && sudo apt-get install -q -y --no-install-recommends graphviz
-      - run: make lint test PYTHON=python
+  stages:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages:
+          - demo lint types wheel test workflows
+          - docs
+          - protocols released
+          - slow
+          - newest lowest playground mac
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: ${{ matrix.stages }}
 
   smoke:
     strategy:

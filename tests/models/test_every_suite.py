@@ -16,6 +16,8 @@ IN_CI = ("nacos", "two-phase-commit")
 PROTOCOLS = [
     pytest.param(name, marks=pytest.mark.slow if name in IN_CI else pytest.mark.full)
     for name in installed_model_names()
+    # test_raft_full.py runs this suite check by check, and in a copy.
+    if name != "raft-full"
 ]
 
 
@@ -30,8 +32,8 @@ def assert_verified(result):
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
-def test_suite_passes(name, tmp_path):
-    assert_verified(run(tmp_path, "test", name, "--format", "json"))
+def test_suite_passes_with_its_big_checks(name, tmp_path):
+    assert_verified(run(tmp_path, "test", name, "--all", "--format", "json"))
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
@@ -40,15 +42,6 @@ def test_copy_has_a_baseline_and_passes(name, tmp_path):
     assert result.returncode == Exit.HOLDS, result.stderr
     assert (tmp_path / "mine" / "quorate.lock").is_file()
     assert_verified(run(tmp_path / "mine", "test", "--format", "json"))
-
-
-@pytest.mark.full
-@pytest.mark.parametrize("name", installed_model_names())
-def test_big_checks_pass(name, tmp_path):
-    big = [entry.name for entry in read_shipped_suite(name).entries if entry.size == "big"]
-    if not big:
-        pytest.skip("the suite has no big check")
-    assert_verified(run(tmp_path, "test", name, "--all", "--format", "json"))
 
 
 @pytest.mark.slow

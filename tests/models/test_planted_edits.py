@@ -155,8 +155,28 @@ EDITS = [
         {"self.known[i][i] += 1": "self.known[i][i] = 1 + self.known[i][i]"},
         same_behavior=True,
     ),
+    # This edit is safe only because no value is ever chosen.
+    Edit(
+        "no acceptor votes", "paxos", "paxos.py", {"m.bal >= self.promised[a]": "m.bal < 0"}, ("failed",), Exit.VACUOUS
+    ),
+    # No search reaches so many versions, so only the proof rejects this edit.
+    Edit(
+        "very distant versions are ignored",
+        "gossip",
+        "gossip.py",
+        {MERGE: f"if offered[k] <= self.known[i][k] + 100:\n                {MERGE}"},
+        ("undecided",),
+        Exit.INCONCLUSIVE,
+    ),
 ]
-IN_CI = ("distant versions are ignored", "a merge is conditional")
+IN_CI = (
+    "a merge is conditional",
+    "distant versions are ignored",
+    "matchIndex survives a term",
+    "very distant versions are ignored",
+    "no acceptor votes",
+)
+"""An edit for each of the four answers, and a bug that only the hunt finds."""
 
 
 @pytest.fixture(scope="module")

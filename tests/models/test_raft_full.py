@@ -78,14 +78,11 @@ def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
     assert "leader_append_only" not in [prop.name for prop in (*narrowed.model_lemmas(), *narrowed.model_properties())]
 
 
-def is_in_sample(position, entry):
-    """Return True for the checks that CI runs. A proof takes minutes, so only the full run has the proofs."""
-    return entry.engine != "prove" and position % 8 == 0
-
-
+# test_raft_full_proof.py runs the proofs.
 SUITE = [
-    pytest.param(entry, id=entry.name, marks=pytest.mark.slow if is_in_sample(position, entry) else pytest.mark.full)
+    pytest.param(entry, id=entry.name, marks=pytest.mark.slow if position % 8 == 0 else pytest.mark.full)
     for position, entry in enumerate(read_shipped_suite("raft-full").entries)
+    if entry.engine != "prove"
 ]
 
 

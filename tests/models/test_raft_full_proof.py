@@ -12,18 +12,36 @@ from quorate.data.errors import Exit
 from quorate_models import raft_full
 from quorate_models.raft_full import RaftFull
 from quorate_reports.cli.app import run
-
-pytestmark = pytest.mark.full
+from quorate_reports.commands.suite.runner import run_entry
+from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 SIZES = ["servers", "values", "max_term", "max_log", "late", "crashes", "reads", "changes"]
 SWITCHES = ["async_disk", "transfer", "learners", "snapshots", "check_quorum", "pre_vote"]
 
 
-@pytest.mark.parametrize("switches", ["true", "false"])
+@pytest.mark.parametrize(
+    "membership",
+    [
+        pytest.param("joint", marks=pytest.mark.slow),
+        pytest.param("single", marks=pytest.mark.full),
+        pytest.param("fixed", marks=pytest.mark.full),
+    ],
+)
+def test_suite_proves_the_properties_with_every_feature(membership):
+    proofs = [entry for entry in read_shipped_suite("raft-full").entries if entry.engine == "prove"]
+    [entry] = [entry for entry in proofs if entry.parameters["membership"] == membership]
+    assert entry.parameters.items() >= (dict.fromkeys(SIZES, "any") | dict.fromkeys(SWITCHES, "true")).items()
+    outcome = run_entry(entry)
+    assert (outcome.verdict, outcome.problems) == ("proved", ())
+    assert {prop.name for prop in outcome.properties} >= {prop.name for prop in RaftFull.properties}
+    assert outcome.proof.possible_failures == ()
+
+
+@pytest.mark.full
 @pytest.mark.parametrize("membership", ["fixed", "single", "joint"])
-def test_properties_are_proved_and_no_step_fails(membership, switches, tmp_path, monkeypatch, capsys):
+def test_properties_are_proved_without_optional_features(membership, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
-    parameters = [f"-p{name}=any" for name in SIZES] + [f"-p{name}={switches}" for name in SWITCHES]
+    parameters = [f"-p{name}=any" for name in SIZES] + [f"-p{name}=false" for name in SWITCHES]
     assert run(["prove", "raft-full", "--format", "json", f"-pmembership={membership}", *parameters]) == Exit.HOLDS
     report = json.loads(capsys.readouterr().out)
     assert {prop["name"] for prop in report["properties"]} >= {prop.name for prop in RaftFull.properties}
@@ -40,6 +58,7 @@ def is_preserved(model, lemma, action):
     return solver.answer(query).status == "yes"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(
     ("variant", "membership", "lemma", "action"),
     [
@@ -53,6 +72,7 @@ def test_a_bug_breaks_the_lemma_that_rules_it_out(variant, membership, lemma, ac
     assert not is_preserved(getattr(raft_full, variant)(membership=membership), lemma, action)
 
 
+@pytest.mark.full
 def test_lemmas_hold_in_a_search():
     names = [lemma.name for lemma in RaftFull.model_lemmas()]
     model = RaftFull(servers=2, max_log=2, late=0, membership="joint", snapshots=True, reads=1)

@@ -24,7 +24,6 @@ def assert_abridges(shown, printed):
     assert [line for line in normalized(shown) if line not in remaining] == []
 
 
-@pytest.mark.full
 def test_readme_demo_output_is_current(quorate, repository):
     readme = (repository / "README.md").read_text()
     (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
@@ -59,13 +58,11 @@ def follow(text, edited_file, quorate, monkeypatch):
     return codes
 
 
-@pytest.mark.full
 def test_readme_protocol_change_is_current(quorate, repository, monkeypatch):
     section = (repository / "README.md").read_text().partition("## Verify a protocol change")[2].partition("\n## ")[0]
     assert follow(section, Path("paxos.py"), quorate, monkeypatch) == [0, 10, 12]
 
 
-@pytest.mark.full
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
     for name in ("AUTHOR", "COMMITTER"):
         monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")

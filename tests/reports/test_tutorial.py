@@ -30,8 +30,7 @@ PAGES = [
     "how-to/coding-agents.md",
     "how-to/prove-invariants.md",
     "how-to/mutation-testing.md",
-    # tests/checker/extensions/database/ covers the same anomaly at every isolation level.
-    pytest.param("how-to/model-transactions.md", marks=pytest.mark.full),
+    "how-to/model-transactions.md",
 ]
 PICTURES = {"how-to/model-processes.md": "process.svg", "how-to/model-transactions.md": "lost-update.svg"}
 """The file in docs/images that shows a page's first counterexample."""

@@ -139,13 +139,13 @@ def test_violation_affects_the_exit_code_only_if_named(prove):
     assert prove("Unfair", "--only", "all_informed")[0] == Exit.LIVENESS
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_lasso_is_found_beyond_the_given_size(prove):
     code, report = prove("TellsThree", "--only", "all_informed", "--format", "json")
     assert (code, report["parameters"]) == (Exit.LIVENESS, {"nodes": 4})
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_failed_proof_shows_a_stuck_state(prove):
     # `--k` turns lemma inference off.
     code, report = prove("NeedsALemma", "--only", "all_informed", "--k", 1, "--format", "json")
@@ -154,20 +154,20 @@ def test_failed_proof_shows_a_stuck_state(prove):
     assert "is_blocked = True" in prove("NeedsALemma", "--only", "all_informed", "--k", 1)[1]
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_lemma_is_inferred_to_exclude_a_stuck_state(prove):
     code, report = prove("NeedsALemma", "--only", "all_informed", "--format", "json")
     assert (code, report["unbounded"]) == (Exit.HOLDS, ["nodes"])
     assert [lemma["condition"] for lemma in report["found"]] == ["not m.is_blocked"]
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_inferred_lemma_may_use_an_atom_of_the_goal(prove):
     code, report = prove("Steps", "--only", "all_finish", "--format", "json")
     assert (code, report["unbounded"]) == (Exit.HOLDS, ["Worker"])
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_property_outside_the_rule_is_skipped_by_name(prove):
     code, text = prove("Cut")
     assert code == Exit.HOLDS
@@ -183,7 +183,7 @@ def test_other_temporal_formula_is_refused(prove):
     assert prove("NeverAsked", "--only", "blocked_first")[0] == Exit.PARAMETER
 
 
-@pytest.mark.full
+@pytest.mark.slow
 def test_history_does_not_count_as_a_change_of_state(prove):
     assert prove("WithHistory", "--only", "all_informed")[0] == Exit.HOLDS
 

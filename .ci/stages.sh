@@ -1,0 +1,92 @@
+# The stages of .ci/run, the most important first. tests/README.md describes them.
+
+REQUIRED=(demo lint types wheel test docs protocols released slow newest lowest playground mac workflows)
+read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
+OPTIONAL=(wine "${shards[@]/#/full-}")
+
+# These parts of the second tier have stages of their own.
+DOCS_TESTS=(tests/reports/test_{protocol_pages,tutorial,documented_commands}.py)
+PROTOCOL_TESTS=(tests/models/test_{raft_full_proof,planted_edits}.py)
+RELEASED_TESTS=(tests/released)
+
+FIRST_TIER="not slow and not full"
+
+stage_demo() { make demo; }
+
+stage_lint() { make style; }
+
+stage_types() {
+    make .venv/.installed-dev
+    need_from_npm pyright pyright@1.1.414
+    # Most editors use pyright, so the shipped models must have no errors in it either.
+    "$scratch/pyright/node_modules/.bin/pyright" --pythonpath .venv/bin/python \
+        models invariants reports/quorate_reports/cli/starters &
+    make types
+    wait $!
+}
+
+stage_wheel() {
+    need_newest_python
+    # The wheel is built from the source distribution, which verifies that both are complete.
+    make wheel >"$scratch/build.log" 2>&1 || { cat "$scratch/build.log"; return 1; }
+    "$newest" -m venv "$scratch/wheel"
+    "$scratch/wheel/bin/pip" --disable-pip-version-check --quiet install --constraint constraints.txt dist/*.whl
+    mkdir "$scratch/elsewhere"
+    cd "$scratch/elsewhere"
+    XDG_CACHE_HOME="$scratch/cache" "$scratch/wheel/bin/quorate" test paxos gossip
+    # Include the `full` tests, which run every engine on the shipped models.
+    QUORATE_WHEEL=$(echo "$root"/dist/*.whl) "$scratch/wheel/bin/python" -m pytest -m "full or not full" \
+        --config-file "$root/pyproject.toml" --rootdir "$root" -p no:cacheprovider "$root/tests/packaging"
+}
+
+stage_test() {
+    need_test_programs
+    make test
+}
+
+stage_docs() {
+    make site
+    make test-slow TESTS="${DOCS_TESTS[*]}"
+}
+
+stage_protocols() { make test-slow TESTS="${PROTOCOL_TESTS[*]}"; }
+
+stage_released() { make test-slow TESTS="${RELEASED_TESTS[*]}"; }
+
+stage_slow() {
+    need_test_programs
+    local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${RELEASED_TESTS[@]}")
+    make test-slow TESTS="${elsewhere[*]/#/--ignore=}"
+}
+
+# The tests that depend on the Python version.
+stage_newest() {
+    need_newest_python
+    make test-both PYTHON="$newest" VENV="$scratch/newest" MARKERS="$FIRST_TIER" \
+        TESTS="$(echo tests/checker/{compiler,host,language,execution,extensions/{conformance,database,logs}})"
+}
+
+stage_lowest() { make test-lowest MARKERS="$FIRST_TIER"; }
+
+stage_playground() {
+    need npm
+    need_chromium
+    make test-browser
+}
+
+stage_mac() {
+    make .venv/.installed-dev
+    .venv/bin/python tests/platforms/smoke.py --mac
+}
+
+stage_workflows() {
+    need_actionlint
+    actionlint
+}
+
+stage_wine() { .ci/wine; }
+
+stage_full() {
+    need_test_programs
+    make test-full SHARD="$1"
+}

@@ -1,0 +1,26 @@
+name: Full tier
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  stages:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages:
+          - full-checker
+          - full-conformance
+          - full-models
+          - full-suites
+          - full-raft-full
+          - full-planted
+          - full-others
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: ${{ matrix.stages }}

@@ -1,0 +1,28 @@
+name: Stages of .ci/run
+
+on:
+  workflow_call:
+    inputs:
+      stages:
+        description: The names of the stages, separated by spaces.
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    # The stages install Debian's packages. `--init` reaps the processes that tests kill.
+    container:
+      image: python:3.11-bookworm
+      options: --init
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "22"
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run ${{ inputs.stages }}

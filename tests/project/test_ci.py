@@ -1,0 +1,65 @@
+"""`.ci/run` reports each stage truthfully, and the workflows, the shards and tests/README.md omit nothing."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+STAGES = """\
+REQUIRED=(first broken last)
+OPTIONAL=()
+stage_first() { true; }
+stage_broken() { no-such-tool; true; }
+stage_last() { true; }
+"""
+
+
+def words_of(repository, *command):
+    return subprocess.run(command, cwd=repository, capture_output=True, text=True, check=True).stdout.split()
+
+
+def stages(repository, array):
+    return words_of(repository, "bash", "-c", f"source .ci/stages.sh; echo ${{{array}[*]}}")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code", "results"),
+    [
+        ([], 1, {"first": "passed", "broken": "FAILED", "last": "passed", "total": "FAILED"}),
+        (["last"], 0, {"last": "passed", "total": "passed"}),
+        (["--skip", "broken"], 0, {"first": "passed", "broken": "skipped", "last": "passed", "total": "passed"}),
+        (["frist"], 2, {}),
+        (["--skip"], 2, {}),
+    ],
+)
+def test_run_ends_with_the_result_of_each_stage(arguments, code, results, repository, tmp_path):
+    folder = shutil.copytree(repository / ".ci", tmp_path / ".ci")
+    (folder / "stages.sh").write_text(STAGES)
+    (folder / "tools.sh").write_text("need_basics() { true; }")
+    ended = subprocess.run(["bash", folder / "run", *arguments], capture_output=True, text=True)
+    rows = ended.stdout.partition("== Results\n")[2].splitlines()
+    assert ended.returncode == code
+    assert dict(row.split()[:2] for row in rows) == results
+
+
+@pytest.mark.parametrize(("workflow", "array"), [("ci.yml", "REQUIRED"), ("full.yml", "OPTIONAL")])
+def test_every_stage_is_in_a_workflow_and_documented(workflow, array, repository):
+    job = yaml.safe_load((repository / ".github/workflows" / workflow).read_text())["jobs"]["stages"]
+    names = stages(repository, array)
+    # GitHub runs the smoke test on Windows itself.
+    assert set(" ".join(job["strategy"]["matrix"]["stages"]).split()) == set(names) - {"wine"}
+    guide = (repository / "tests/README.md").read_text()
+    assert [name for name in names if f"| `{name.removeprefix('full-')}` |" not in guide] == []
+
+
+def test_every_test_file_is_in_exactly_one_shard(repository):
+    files = sorted(path.relative_to(repository) for path in repository.glob("tests/**/test_*.py"))
+    covered = []
+    for shard in stages(repository, "shards"):
+        words = words_of(repository, "make", "--dry-run", "test-full", f"SHARD={shard}", "TESTS=")
+        included = {Path(word) for word in words if word.startswith("tests")}
+        ignored = {Path(word.removeprefix("--ignore=")) for word in words if word.startswith("--ignore=")}
+        covered += [file for file in files if included & {file, *file.parents} and not ignored & {file, *file.parents}]
+    assert sorted(covered) == files
