@@ -41,7 +41,7 @@ help:
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "make test-both   both tiers"
 	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
-	@echo "make test-random the property-based tests, with many new examples each time"
+	@echo "make test-random the random and differential tests, with many more examples and no time limit"
 	@echo "make test-newest both tiers, with the newest release of every dependency"
 	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser test the WebAssembly engine and the playground"
@@ -101,7 +101,8 @@ else
 endif
 
 test-random: $(DEV)
-	@$(PYTEST) -m hypothesis --hypothesis-profile=random $(TESTS)
+	@QUORATE_TEST_RANDOM=1 $(PYTEST) -m "hypothesis or full" --hypothesis-profile=random \
+		$(or $(TESTS),$(addprefix tests/,checker conformance reports robustness))
 
 test-browser: $(DEV) playground
 	@node tests/conformance/browser.mjs $(PYODIDE) \

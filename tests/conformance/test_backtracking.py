@@ -5,6 +5,7 @@ import random
 from dataclasses import dataclass
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate import Int, Model, Set, Var, action, elements, require
 from quorate.data.errors import Exit
@@ -160,8 +161,8 @@ def test_first_rejected_line_agrees_with_brute_force(monkeypatch):
 
 
 @pytest.mark.full
-def test_first_rejected_line_agrees_with_brute_force_on_20000_histories(monkeypatch):
-    agree(monkeypatch, range(800, 20_800))
+def test_first_rejected_line_agrees_with_brute_force_on_many_histories(monkeypatch):
+    agree(monkeypatch, scaled_range(800, 20_800))
 
 
 class Counter(Model):

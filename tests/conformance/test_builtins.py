@@ -7,6 +7,7 @@ CPython raises an error are compared too.
 import random
 
 import pytest
+from sample_sizes import scaled
 
 import quorate
 from quorate.compiler.compile import compile_model
@@ -181,7 +182,9 @@ def test_kernel_matches_python(group, probe, folder):
     assert len(succeeded) == len(SNIPPETS[group])
 
 
-@pytest.mark.parametrize("count", [pytest.param(2, marks=pytest.mark.slow), pytest.param(40, marks=pytest.mark.full)])
+@pytest.mark.parametrize(
+    "count", [pytest.param(2, marks=pytest.mark.slow), pytest.param(scaled(40), marks=pytest.mark.full)]
+)
 @pytest.mark.parametrize("group", SNIPPETS)
 def test_z3_matches_python(group, count, probe, solved, folder):
     model = model_of(SNIPPETS[group], probe, folder)
@@ -238,7 +241,8 @@ def test_alias_follows_the_parameters_of_each_instance(probe, folder):
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 2 else pytest.mark.full) for seed in range(100)]
+    "seed",
+    [pytest.param(seed, marks=pytest.mark.slow if seed < 2 else pytest.mark.full) for seed in range(scaled(100))],
 )
 def test_kernel_matches_python_on_random_models(seed, programs, module, probe, folder):
     text = module("builtin_programs").BuiltinWriter(random.Random(seed)).model()

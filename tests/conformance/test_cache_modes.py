@@ -6,6 +6,7 @@ The warm cache is shared by all models of this file, so an answer that is stored
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate import check, prove
 from quorate.data.errors import LoadError, ParameterError
@@ -66,7 +67,7 @@ def test_cache_modes_agree_on_random_protocols(random, in_each_mode, probe, meet
 
 
 @pytest.mark.full
-@settings(max_examples=100, **SETTINGS)
+@settings(max_examples=scaled(100), **SETTINGS)
 @given(random=randoms, is_protocol=st.booleans())
 def test_cache_modes_agree_on_many_random_models(random, is_protocol, in_each_mode, probe, meetings, programs, folder):
     writer = meetings.Wanderer if is_protocol else programs.Writer

@@ -6,6 +6,7 @@ The tests evaluate it for every action and argument of random models, then compa
 import random
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate.data.errors import LoadError
 from quorate.language.enabled import EnabledError, derive_guard
@@ -83,4 +84,4 @@ def test_enabled_matches_the_steps_of_random_models(programs, probe, folder, sol
 
 @pytest.mark.full
 def test_enabled_matches_the_steps_of_many_random_models(programs, probe, folder):
-    compared(range(8, 300), 30, programs, probe, folder)
+    compared(scaled_range(8, 300), 30, programs, probe, folder)

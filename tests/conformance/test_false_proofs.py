@@ -5,6 +5,7 @@ from functools import partial
 from random import Random
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
@@ -57,7 +58,7 @@ def try_model(seed, make_writer, probe, folder):
 
 # Seed 10 exposes an encoder that drops a factor in a sum, and seed 13 one that loses a write inside a sequence.
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(9, 15), pytest.param(range(15, 150), marks=pytest.mark.full)])
+@pytest.mark.parametrize("seeds", [range(9, 15), pytest.param(scaled_range(15, 150), marks=pytest.mark.full)])
 def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
     tallies = module("tallies")
     outcomes = sum((try_model(seed, tallies.Writer, probe, folder) for seed in seeds), Counter())
@@ -66,7 +67,7 @@ def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 70), marks=pytest.mark.full)])
+@pytest.mark.parametrize("seeds", [range(2), pytest.param(scaled_range(2, 70), marks=pytest.mark.full)])
 def test_a_false_claim_about_min_or_max_is_never_proved(seeds, module, probe, folder):
     module("tallies")
     selections = module("selections")

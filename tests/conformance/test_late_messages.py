@@ -6,6 +6,7 @@ from collections import Counter
 from dataclasses import dataclass, replace
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate import check
 from quorate.compiler.build import ModelBuild
@@ -237,6 +238,6 @@ def test_random_models_match_the_brute_force(seed, tmp_path, monkeypatch):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("seed", range(100, 148))
+@pytest.mark.parametrize("seed", scaled_range(100, 148))
 def test_more_random_models_match_the_brute_force(seed, tmp_path, monkeypatch):
     compare(seed, tmp_path, monkeypatch)

@@ -8,6 +8,7 @@ import random
 from dataclasses import dataclass, field
 
 import pytest
+from sample_sizes import scaled
 
 from quorate import Int, Model, Var, action, require
 from quorate.extensions.conformance.automaton import MonitorAutomaton
@@ -144,8 +145,8 @@ def test_monitor_agrees_with_linearization_search():
 
 
 @pytest.mark.full
-def test_monitor_agrees_with_linearization_search_on_3000_histories():
-    agree(3_000)
+def test_monitor_agrees_with_linearization_search_on_many_histories():
+    agree(scaled(3_000))
 
 
 @pytest.mark.slow

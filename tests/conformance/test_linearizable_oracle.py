@@ -5,6 +5,7 @@ import itertools
 import random
 
 import pytest
+from sample_sizes import scaled
 
 from quorate import Int, Map, Model, Node, Param, Record, Seq, Var, action, check, constraint, linearizable, require
 from quorate.data.verdict import Holds, Violated
@@ -98,7 +99,7 @@ RESULTS = {"read": (None, 0, 1, 2), "write": (None,), "cas": (False, True), "enq
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("histories", [25, pytest.param(1500, marks=pytest.mark.full)])
+@pytest.mark.parametrize("histories", [25, pytest.param(scaled(1500), marks=pytest.mark.full)])
 @pytest.mark.parametrize("name", OBJECTS)
 def test_every_possible_return_in_random_histories(name, histories):
     cls, apply, initial, operations = OBJECTS[name]
@@ -280,7 +281,7 @@ def shortest_violation(programs):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [4, pytest.param(60, marks=pytest.mark.full)])
+@pytest.mark.parametrize("seeds", [4, pytest.param(scaled(60), marks=pytest.mark.full)])
 def test_random_models_have_the_same_verdict_and_counterexample_length(seeds):
     lengths = set()
     for seed in range(seeds):

@@ -5,6 +5,7 @@ import random
 from collections import Counter
 
 import pytest
+from sample_sizes import scaled_range
 
 import quorate
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
@@ -146,7 +147,7 @@ def compare(seed, folder):
     "seeds",
     [
         pytest.param(range(2), marks=pytest.mark.slow, id="few"),
-        pytest.param(range(2, 60), marks=pytest.mark.full, id="many"),
+        pytest.param(scaled_range(2, 60), marks=pytest.mark.full, id="many"),
     ],
 )
 def test_proved_properties_have_no_lasso(seeds, tmp_path):

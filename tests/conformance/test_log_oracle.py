@@ -9,6 +9,7 @@ import random
 from itertools import product
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate import Adapter, Int, Model, NotAsTheModel, NothingCheckedError, Var, action, check_log, judged, require
 from quorate.data.errors import Exit, LoadError
@@ -183,7 +184,7 @@ def check(tmp_path):
 
 
 def seeds(quick, slow):
-    full = pytest.param(range(slow, 20 * slow), marks=pytest.mark.full, id="full")
+    full = pytest.param(scaled_range(slow, 20 * slow), marks=pytest.mark.full, id="full")
     cases = [
         pytest.param(range(quick), id="quick"),
         pytest.param(range(quick, slow), marks=pytest.mark.slow, id="slow"),

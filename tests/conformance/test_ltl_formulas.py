@@ -7,6 +7,7 @@ directly on each lasso, whereas the checker builds the product of a Büchi autom
 import random
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate import (
     Int,
@@ -203,6 +204,6 @@ def test_random_formulas_agree_with_brute_force(cache):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("seed", range(2, 12))
+@pytest.mark.parametrize("seed", scaled_range(2, 12))
 def test_many_random_formulas_agree_with_brute_force(cache, seed):
     compared(seed, 200, cache)

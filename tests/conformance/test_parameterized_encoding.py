@@ -9,6 +9,7 @@ from contextlib import suppress
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate import Int, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver
@@ -208,7 +209,7 @@ def test_proved_invariants_hold_at_small_sizes(random, probe, meetings, folder):
 
 
 @pytest.mark.full
-@settings(max_examples=150, **SETTINGS)
+@settings(max_examples=scaled(150), **SETTINGS)
 @given(random=randoms)
 def test_encoding_and_proofs_are_sound_on_many_random_models(random, probe, sized, meetings, folder):
     text = meetings.Writer(random).model()

@@ -3,6 +3,7 @@
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate.data.errors import LoadError
 
@@ -37,7 +38,7 @@ def test_kernel_matches_python_on_random_models(data, probe, programs, folder):
 
 
 @pytest.mark.full
-@settings(max_examples=400, **SETTINGS)
+@settings(max_examples=scaled(400), **SETTINGS)
 @given(data=st.data())
 def test_kernel_matches_python_on_many_random_models(data, probe, programs, folder):
     check(data.draw(programs.models), probe, folder, most=60)

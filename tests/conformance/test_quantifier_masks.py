@@ -11,6 +11,7 @@ from unittest.mock import patch
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate.codegen.set_masks import quantifier_to_masks
 from quorate.codegen.speculation_safety import can_speculate
@@ -156,7 +157,7 @@ def test_random_quantifiers_match_native_python(random, probe, folder):
 
 
 @pytest.mark.full
-@settings(max_examples=100, deadline=None, suppress_health_check=list(HealthCheck))
+@settings(max_examples=scaled(100), deadline=None, suppress_health_check=list(HealthCheck))
 @given(random=st.randoms(use_true_random=True))
 def test_many_random_quantifiers_match_native_python(random, probe, folder):
     check(random, probe, folder)

@@ -7,6 +7,7 @@ import random
 
 import numpy as np
 import pytest
+from sample_sizes import scaled
 
 from quorate import (
     Int,
@@ -175,7 +176,8 @@ def forget_permutations(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 3 else pytest.mark.full) for seed in range(200)]
+    "seed",
+    [pytest.param(seed, marks=pytest.mark.slow if seed < 3 else pytest.mark.full) for seed in range(scaled(200))],
 )
 def test_quotient_agrees_with_the_full_graph(seed):
     model = random_model(seed)

@@ -5,6 +5,7 @@ import random
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import sample_variants, scaled, scaled_range
 
 from quorate import check
 from quorate.analyses.reduce.groups import group_by_cone
@@ -101,7 +102,7 @@ def test_random_protocols(probe, folder):
 
 @pytest.mark.full
 def test_many_random_protocols(probe, folder):
-    assert sum(compare_random_model(seed, probe, folder, limit=1000) for seed in range(3, 100)) >= 70
+    assert sum(compare_random_model(seed, probe, folder, limit=1000) for seed in scaled_range(3, 100)) >= scaled(70)
 
 
 @pytest.mark.full
@@ -111,7 +112,7 @@ def test_random_protocols_with_dead_cells_swept(probe, folder, sweep_eagerly):
 
 
 @pytest.mark.full
-@settings(max_examples=150, deadline=None, suppress_health_check=list(HealthCheck))
+@settings(max_examples=scaled(150), deadline=None, suppress_health_check=list(HealthCheck))
 @given(data=st.data())
 def test_random_models_of_the_whole_language(data, probe, programs, folder):
     """The steps of these models often fail, so a slice may miss the failure. It must never invent a violation."""
@@ -139,7 +140,7 @@ def test_random_models_of_the_whole_language(data, probe, programs, folder):
 def shipped_variants():
     quick = {"raft:DoubleVote", "raft:HalfElects"}
     for name, model in load_installed_models():
-        for variant in find_variants(model):
+        for variant in sample_variants(find_variants(model), always=["DoubleVote", "HalfElects"]):
             label = f"{name}:{variant.__name__}"
             yield pytest.param(
                 variant, label in quick, id=label, marks=pytest.mark.slow if label in quick else pytest.mark.full

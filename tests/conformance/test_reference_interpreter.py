@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 import quorate
 from quorate import check
@@ -143,7 +144,7 @@ def test_random_models_match_the_reference(drawn, naive, probe, programs, folder
 
 
 @pytest.mark.full
-@settings(max_examples=10_000, **SETTINGS)
+@settings(max_examples=scaled(10_000), **SETTINGS)
 @given(drawn=st.randoms(use_true_random=True))
 def test_many_random_models_match_the_reference(drawn, naive, probe, programs, folder):
     hold_against(drawn, naive, probe, programs, folder)

@@ -3,6 +3,7 @@
 import random
 
 import pytest
+from sample_sizes import scaled_range
 
 from quorate import check
 from quorate.data.verdict import Holds, Violated
@@ -114,4 +115,4 @@ def test_refinement_of_random_models_matches_brute_force(probe, folder):
 
 @pytest.mark.full
 def test_refinement_of_many_random_models_matches_brute_force(probe, folder):
-    compared(range(16, 300), probe, folder)
+    compared(scaled_range(16, 300), probe, folder)

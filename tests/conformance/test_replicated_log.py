@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from sample_sizes import scaled
 
 from quorate import schedules
 from quorate.data.errors import Exit
@@ -104,8 +105,8 @@ def test_log_conforms_to_raft_under_injected_delays(replicated):
 
 
 @pytest.mark.full
-def test_log_conforms_to_raft_in_500_schedules(replicated):
-    replicated(runs=500)
+def test_log_conforms_to_raft_in_many_schedules(replicated):
+    replicated(runs=scaled(500))
 
 
 @pytest.mark.full

@@ -11,6 +11,7 @@ from multiprocessing import get_context
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import sample_variants, scaled
 
 from quorate import check
 from quorate.analyses.disk_search import explore as stored
@@ -20,7 +21,11 @@ from quorate.language.loading.finder import find_variants, load_installed_models
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 MODELS = dict(load_installed_models())
-MODELS |= {f"{name}:{variant.__name__}": variant for name, model in MODELS.items() for variant in find_variants(model)}
+MODELS |= {
+    f"{name}:{variant.__name__}": variant
+    for name, model in MODELS.items()
+    for variant in sample_variants(find_variants(model), always=["EagerCommit"])
+}
 # The first has two node types. The second has nodes in messages, and a violation.
 FAST = ("eureka", "two-phase-commit:EagerCommit")
 randoms = st.randoms(use_true_random=True)
@@ -128,14 +133,14 @@ def test_search_modes_agree_on_random_protocols(random, keep_going, compare, pro
 
 
 @pytest.mark.full
-@settings(max_examples=200, **SETTINGS)
+@settings(max_examples=scaled(200), **SETTINGS)
 @given(random=randoms, keep_going=st.booleans())
 def test_search_modes_agree_on_many_random_protocols(random, keep_going, compare, probe, meetings, folder):
     look(meetings.Wanderer(random).model(), compare, probe, folder, keep_going=keep_going)
 
 
 @pytest.mark.full
-@settings(max_examples=200, **SETTINGS)
+@settings(max_examples=scaled(200), **SETTINGS)
 @given(random=randoms, keep_going=st.booleans())
 def test_search_modes_agree_on_many_random_programs(random, keep_going, compare, probe, programs, folder):
     """These models have values of all types, but few states."""

@@ -3,6 +3,7 @@
 import random
 
 import pytest
+from sample_sizes import scaled
 
 from quorate.language.loading.finder import find_variants
 from quorate_models.gossip import Gossip
@@ -41,5 +42,5 @@ def test_kernel_matches_python_on_a_short_walk(model, probe):
 def test_kernel_matches_python_on_long_walks(model, probe):
     kernel = probe.Probe(model())
     assert probe.agree(kernel, most=2_000) > 1
-    for seed in range(20):
+    for seed in range(scaled(20)):
         walk(probe, kernel, 300, seed)

@@ -7,6 +7,7 @@ import pytest
 import z3
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate.compiler.ops import OPERATORS
 from quorate.data.errors import LoadError
@@ -65,7 +66,7 @@ def test_encoding_matches_python_on_random_models(data, probe, programs, solved,
 
 
 @pytest.mark.full
-@settings(max_examples=400, **SETTINGS)
+@settings(max_examples=scaled(400), **SETTINGS)
 @given(data=st.data())
 def test_encoding_matches_python_on_many_random_models(data, probe, programs, solved, folder):
     check(data.draw(programs.models.filter(has_formula)), probe, solved, folder, most=10)

@@ -6,6 +6,7 @@ from itertools import pairwise
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from sample_sizes import scaled
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
@@ -99,7 +100,7 @@ def test_detected_symmetry_holds_in_random_models(data, probe, programs, commute
 
 
 @pytest.mark.full
-@settings(max_examples=400, **SETTINGS)
+@settings(max_examples=scaled(400), **SETTINGS)
 @given(data=st.data())
 def test_symmetry_proved_by_z3_holds_in_many_random_models(data, probe, programs, commute, folder):
     look(data.draw(programs.models), probe, commute, folder, most=20, with_z3=True)

@@ -7,6 +7,7 @@ suffices: each invariant is first violated at the same depth as in plain Python.
 import random
 
 import pytest
+from sample_sizes import scaled, scaled_range
 
 from quorate import check
 from quorate.data.verdict import Violated
@@ -119,4 +120,4 @@ def test_version_sums_match_unbounded_integers(probe, folder):
 
 @pytest.mark.full
 def test_version_sums_match_unbounded_integers_in_many_models(probe, folder):
-    assert sum(agree(seed, probe, folder) for seed in range(12, 300)) > 200
+    assert sum(agree(seed, probe, folder) for seed in scaled_range(12, 300)) > scaled(200)

@@ -4,6 +4,7 @@ import signal
 
 import hostile
 import pytest
+from sample_sizes import scaled_range
 
 from quorate.data.errors import Exit
 
@@ -67,13 +68,13 @@ def test_fuzzed_graph_input_exits_cleanly(number, trace, tmp_path, monkeypatch, 
 
 @pytest.mark.full
 @pytest.mark.usefixtures("patience")
-@pytest.mark.parametrize("number", range(30, 500))
+@pytest.mark.parametrize("number", scaled_range(30, 500))
 def test_fuzzed_graph_input_exits_cleanly_on_more_seeds(number, trace, tmp_path, monkeypatch, quorate):
     try_one(number, trace, tmp_path, monkeypatch, quorate, graph=True)
 
 
 @pytest.mark.full
 @pytest.mark.usefixtures("patience")
-@pytest.mark.parametrize("number", range(60, 1000))
+@pytest.mark.parametrize("number", scaled_range(60, 1000))
 def test_fuzzed_input_exits_cleanly_on_more_seeds(number, trace, tmp_path, monkeypatch, quorate):
     try_one(number, trace, tmp_path, monkeypatch, quorate)

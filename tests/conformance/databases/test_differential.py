@@ -9,6 +9,7 @@ from contextlib import closing
 import pytest
 from differential import compare
 from random_transactions import LEVELS, features_of, generate
+from sample_sizes import scaled
 from server_drivers import DRIVERS
 
 from quorate.extensions.database import queries
@@ -81,7 +82,9 @@ def test_model_includes_the_outcomes_after_an_update_that_changes_nothing(driver
 @pytest.mark.full
 @pytest.mark.parametrize("database", LEVELS)
 def test_model_includes_the_outcomes_of_many_schedules(driver, database):
-    assert_included(compare(driver, database, features_of(database), seed=1000, schedules=10_000, per_program=40))
+    assert_included(
+        compare(driver, database, features_of(database), seed=1000, schedules=scaled(10_000), per_program=40)
+    )
 
 
 @pytest.mark.slow

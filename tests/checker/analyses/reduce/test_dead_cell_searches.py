@@ -4,6 +4,7 @@ import random
 from dataclasses import replace
 
 import pytest
+from sample_sizes import sample_variants
 
 from quorate import check
 from quorate.analyses.reduce.dead_cells.atoms import collect_atoms
@@ -183,7 +184,7 @@ def test_random_rules_are_rejected_or_preserve_the_findings(seed, tmp_path):
 
 def broken_variants():
     for _, model in load_installed_models():
-        for variant in find_variants(model):
+        for variant in sample_variants(find_variants(model), always=["ForgetfulAcceptor"]):
             if getattr(variant, "expected", None) is not None:
                 is_quick = model is Paxos and variant.__name__ == "ForgetfulAcceptor"
                 marks = pytest.mark.slow if is_quick else pytest.mark.full
