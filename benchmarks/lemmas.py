@@ -14,8 +14,8 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate import prove
+from quorate.analyses.prove.defaults import free_parameters
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.prove.defaults import free_parameters
 
 FILES = {
     path.stem: path for folder in ("duoai", "textbook") for path in sorted(Path(__file__).parent.glob(f"{folder}/*.py"))

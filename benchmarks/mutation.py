@@ -14,7 +14,7 @@ from quorate.analyses.mutation.checks import CheckSetup
 from quorate.analyses.mutation.mutation_testing import MutationScore, run_mutation_tests
 from quorate.host.processes import default_workers
 from quorate.language.loading.finder import find_model, installed_model_names
-from quorate_reports.cli.parameter_sweeps import parse_parameters
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.commands.mutation.survivors import AcceptedSurvivors, read_survivors
 
 FATES = ("killed", "survived", "unknown", "equivalent", "invalid")

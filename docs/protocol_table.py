@@ -6,16 +6,14 @@ import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
-from quorate.data.nouns import is_abbreviation, plural_node_noun
+from quorate.analyses.suite.checks import ProofCheck, SearchCheck, SuiteCheck
+from quorate.analyses.suite.model_facts import describe_model
+from quorate.analyses.suite.preparation import expand_sweeps
+from quorate.analyses.suite.shipped import read_shipped_suite
+from quorate.data.nouns import is_abbreviation, plural_node_noun, pluralize
 from quorate.language.loading.finder import find_model
 from quorate_reports.cli.catalog import ShippedModel, group_by_family, load_shipped_models
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.commands.suite.config import SuiteEntry
-from quorate_reports.commands.suite.model_facts import describe_model
-from quorate_reports.commands.suite.runner import expand_parameters, expand_sweeps
-from quorate_reports.commands.suite.shipped import read_shipped_suite
 from quorate_reports.text.properties import LIVENESS_KINDS
-from quorate_reports.text.wording import pluralize
 
 FOLDER = Path(__file__).parent / "reference" / "protocols"
 PLANTED = Path(__file__).parents[1] / "tests" / "planted" / "bugs"
@@ -36,12 +34,12 @@ def index_text() -> str:
 
 def _row(item: ShippedModel) -> str:
     passing = [
-        entry
-        for entry in expand_sweeps(read_shipped_suite(item.name).entries)
-        if entry.verdict in ("holds", "holds within bounds", "proved") and find_model(entry.spec).expected is None
+        check
+        for check in expand_sweeps(read_shipped_suite(item.name).checks)
+        if check.verdict in ("holds", "holds within bounds", "proved") and find_model(check.spec).expected is None
     ]
-    searches = [entry for entry in passing if entry.engine == "check" and entry.size != "big"]
-    proofs = [entry for entry in passing if entry.engine == "prove" and "any" in entry.parameters.values()]
+    searches = [check for check in passing if isinstance(check, SearchCheck) and not check.is_big]
+    proofs = [check for check in passing if isinstance(check, ProofCheck) and "any" in check.parameters.values()]
     cells = [_link(item.name), str(item.kind), _searched(searches), _proved(proofs), _bugs_caught(item.name)]
     return f"| {' | '.join(cells)} |\n"
 
@@ -54,19 +52,18 @@ def _link(name: str) -> str:
     return f"[`{name}`]({page.name})"
 
 
-def _searched(searches: Sequence[SuiteEntry]) -> str:
+def _searched(searches: Sequence[SuiteCheck]) -> str:
     """Describe the searches, as in `up to 4 servers, liveness`."""
     sizes: dict[str, set[int]] = {}
     has_liveness = False
-    for entry in searches:
-        model = load_with_faults(entry.spec, entry.faults)
-        instance = model(**expand_parameters(entry, model)[1][0])
-        facts = describe_model(entry, instance)
+    for check in searches:
+        instance = check.load_instance()
+        facts = describe_model(check, instance)
         if facts.nodes is not None:
             sizes.setdefault(facts.nodes, set()).add(facts.size)
         properties = instance._meta.model_properties()
         liveness = {prop.name.partition("(")[0] for prop in properties if prop.kind in LIVENESS_KINDS}
-        has_liveness |= bool(liveness.intersection(entry.properties or liveness))
+        has_liveness |= bool(liveness.intersection(check.properties or liveness))
     parts = []
     for nodes, values in list(sizes.items())[:1]:
         noun = "nodes" if is_abbreviation(nodes) else plural_node_noun(nodes)
@@ -78,23 +75,23 @@ def _searched(searches: Sequence[SuiteEntry]) -> str:
     return ", ".join(parts)
 
 
-def _proved(proofs: Sequence[SuiteEntry]) -> str:
+def _proved(proofs: Sequence[SuiteCheck]) -> str:
     """Name the proved properties, the highlighted ones first."""
-    names = list(dict.fromkeys(name for entry in proofs for name in entry.properties or _invariants(entry)))
-    names.sort(key=lambda name: name not in proofs[0].highlight)
+    names = list(dict.fromkeys(name for check in proofs for name in check.properties or _invariants(check)))
+    names.sort(key=lambda name: name not in proofs[0].origin.highlight)
     named = [f"`{name}`" for name in names]
     if len(named) > MAX_NAMED_PROPERTIES:
         named[MAX_NAMED_PROPERTIES - 1 :] = [f"{len(named) - MAX_NAMED_PROPERTIES + 1} more"]
     return ", ".join(named) or "–"
 
 
-def _invariants(entry: SuiteEntry) -> list[str]:
-    return [prop.name for prop in find_model(entry.spec)._meta.model_properties() if prop.is_any_invariant]
+def _invariants(check: SuiteCheck) -> list[str]:
+    return [prop.name for prop in find_model(check.spec)._meta.model_properties() if prop.is_any_invariant]
 
 
 def _bugs_caught(name: str) -> str:
     """Count the broken variants in a model's suite, and the edits that the tests plant in a copy of it."""
-    failing = {find_model(entry.spec) for entry in read_shipped_suite(name).entries if entry.verdict == "violated"}
+    failing = {find_model(check.spec) for check in read_shipped_suite(name).checks if check.verdict == "violated"}
     variants = sum(model.expected is not None for model in failing)
     path = PLANTED / f"{name}.toml"
     edits = len(tomllib.loads(path.read_text(encoding="utf-8")).get("bug", ())) if path.is_file() else 0

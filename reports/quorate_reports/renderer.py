@@ -13,7 +13,9 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.show.results import StateGraph
+from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import UsageError
+from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.renderer_hook import Renderer
 from quorate.data.results import CheckResult
@@ -22,6 +24,7 @@ from quorate.data.verdict import Violated
 from quorate.extension_table import load_hook
 from quorate.host.user_files import write_user_file
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
+from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
@@ -30,7 +33,7 @@ from quorate_reports.text.console import API_WIDTH, TextPage
 from quorate_reports.text.result import check_to_text, format_headline
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import trace_to_text
-from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headline, verdict_style
+from quorate_reports.text.wording import VERDICT_MARKS, trace_headline, verdict_style
 
 MAX_IMAGE_NODES = 100
 """The largest state graph, in nodes, that a notebook shows as an image."""
@@ -58,6 +61,11 @@ def _(result: Step) -> str:
 @line.register
 def _(result: StateGraph) -> str:
     return f"<{result.model}: {pluralize(result.states, 'state')}, {pluralize(result.steps, 'step')}>"
+
+
+@line.register
+def _(result: SuiteResult) -> str:
+    return f"<{result.name}: {VERDICT_MARKS[headline_style(result)]} {format_suite_headline(result)}>"
 
 
 @singledispatch
@@ -88,6 +96,14 @@ def _(result: StateGraph) -> str:
     page = TextPage.in_memory(API_WIDTH)
     write_graph_summary(page, result)
     return page.text().rstrip("\n")
+
+
+@text.register
+def _(result: SuiteResult) -> str:
+    # Imported lazily because it loads the HTML templates.
+    from quorate_reports.commands.suite.renderer import suite_to_text
+
+    return suite_to_text(result)
 
 
 def html(result: Any) -> str:
@@ -150,7 +166,7 @@ def _to_itf(trace: Trace) -> str:
 
 
 def _to_json(trace: Trace) -> str:
-    from quorate_reports.formats.trace_file import trace_to_json
+    from quorate.execution.trace_files.trace_file import trace_to_json
 
     return trace_to_json(trace)
 

@@ -7,10 +7,10 @@ import sys
 import pytest
 from protocol_table import FOLDER, index_text
 
+from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model, find_variants, installed_model_names
 from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
-from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 IN_CI = ("nacos", "two-phase-commit")
 PROTOCOLS = [
@@ -49,7 +49,7 @@ def test_each_protocol_has_its_own_suite_with_all_its_variants():
     for name in installed_model_names():
         suite = read_shipped_suite(name)
         assert suite.path.stem == name
-        caught = {find_model(entry.spec) for entry in suite.entries if entry.verdict == "violated"}
+        caught = {find_model(entry.spec) for entry in suite.checks if entry.verdict == "violated"}
         assert [variant for variant in find_variants(find_model(name)) if variant not in caught] == []
 
 

@@ -6,9 +6,9 @@ The DuoAI benchmarks and their timings are in `benchmarks/duoai/`; other protoco
 import pytest
 
 import quorate
+from quorate.analyses.prove.defaults import free_parameters
 from quorate.data.verdict import Proved
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.prove.defaults import free_parameters
 
 # The maximum number of inferred lemmas in each proof.
 FACTS = {

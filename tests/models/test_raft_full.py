@@ -8,11 +8,13 @@ from importlib.resources import files
 import pytest
 
 from quorate import check
+from quorate.analyses.suite.checks import ProofCheck
+from quorate.analyses.suite.preparation import expand_sweeps
+from quorate.analyses.suite.runner import CheckResources, run_check
+from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
 from quorate_models import raft_full
 from quorate_reports.commands.new.protocol_copy import protocol_files
-from quorate_reports.commands.suite.runner import expand_sweeps, run_entry
-from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 CHECKS = tomllib.loads(files("quorate_models").joinpath("suites/raft-full.toml").read_text())["check"]
 VARIANTS = [name for name in raft_full.__all__ if getattr(raft_full, name).expected is not None]
@@ -81,15 +83,15 @@ def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
 # test_raft_full_proof.py runs the proofs.
 SUITE = [
     pytest.param(entry, id=entry.name, marks=pytest.mark.slow if position % 8 == 0 else pytest.mark.full)
-    for position, entry in enumerate(read_shipped_suite("raft-full").entries)
-    if entry.engine != "prove"
+    for position, entry in enumerate(read_shipped_suite("raft-full").checks)
+    if not isinstance(entry, ProofCheck)
 ]
 
 
 @pytest.mark.parametrize("entry", SUITE)
 def test_check_of_the_suite_has_its_expected_result(entry):
     [expanded] = expand_sweeps([entry])
-    outcome = run_entry(expanded, threads=1)
+    outcome = run_check(expanded, CheckResources(threads=1))
     assert outcome.is_as_expected, outcome.problems or outcome.error
 
 

@@ -7,13 +7,14 @@ import pytest
 import quorate
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.queries import Query
+from quorate.analyses.suite.checks import ProofCheck
+from quorate.analyses.suite.runner import run_check
+from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate_models import raft_full
 from quorate_models.raft_full import RaftFull
 from quorate_reports.cli.app import run
-from quorate_reports.commands.suite.runner import run_entry
-from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 SIZES = ["servers", "values", "max_term", "max_log", "late", "crashes", "reads", "changes"]
 SWITCHES = ["async_disk", "transfer", "learners", "snapshots", "check_quorum", "pre_vote"]
@@ -28,10 +29,10 @@ SWITCHES = ["async_disk", "transfer", "learners", "snapshots", "check_quorum", "
     ],
 )
 def test_suite_proves_the_properties_with_every_feature(membership):
-    proofs = [entry for entry in read_shipped_suite("raft-full").entries if entry.engine == "prove"]
+    proofs = [entry for entry in read_shipped_suite("raft-full").checks if isinstance(entry, ProofCheck)]
     [entry] = [entry for entry in proofs if entry.parameters["membership"] == membership]
     assert entry.parameters.items() >= (dict.fromkeys(SIZES, "any") | dict.fromkeys(SWITCHES, "true")).items()
-    outcome = run_entry(entry)
+    outcome = run_check(entry)
     assert (outcome.verdict, outcome.problems) == ("proved", ())
     assert {prop.name for prop in outcome.properties} >= {prop.name for prop in RaftFull.properties}
     assert outcome.proof.possible_failures == ()

@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.analyses.suite.checks import SearchCheck
+from quorate.analyses.suite.preparation import prepare_suite
+from quorate.analyses.suite.shipped import read_shipped_suite
+from quorate.analyses.suite.vacuity import find_vacuous_invariants
 from quorate.language.loading.finder import installed_model_names
-from quorate_reports.commands.suite.runner import prepare_suite
-from quorate_reports.commands.suite.shipped import read_shipped_suite
-from quorate_reports.commands.suite.vacuity import find_vacuous_invariants
 
 THEOREMS = {
     # `voted_for` holds one vote for each follower, so its type already rules out two majorities.
@@ -26,7 +27,7 @@ IN_CI = ("gossip", "heartbeats", "paxos", "proof-of-stake", "raft")
 )
 def test_no_invariant_is_vacuous_throughout_the_searches_of_a_suite(name):
     suite = prepare_suite(read_shipped_suite(name))
-    searches = tuple(entry for entry in suite.entries if entry.engine == "check" and entry.size != "big")
-    vacuous = find_vacuous_invariants([replace(suite, entries=searches)], [], lambda: False)
+    searches = tuple(entry for entry in suite.checks if isinstance(entry, SearchCheck) and not entry.is_big)
+    vacuous = find_vacuous_invariants([replace(suite, checks=searches)], [], lambda: False)
     assert vacuous is not None
     assert {item.name for item in vacuous} == THEOREMS.get(name, set())

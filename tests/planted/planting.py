@@ -2,7 +2,8 @@
 
     python tests/planted/planting.py zab [WORDS]
 
-This prints what the suite reports for each edit in `bugs/zab.toml` whose rule contains WORDS.
+This prints what the suite reports for each edit in `bugs/zab.toml` whose rule contains WORDS. For a bug without a
+`check`, it tries the checks in order, and prints the line to add.
 """
 
 import functools
@@ -12,8 +13,11 @@ import sys
 import tempfile
 import time
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
+
+from quorate.analyses.suite.checks import CheckOrigin, ProofCheck
+from quorate.analyses.suite.runner import CheckResources
 
 BUGS = Path(__file__).parent / "bugs"
 ANY = "?"
@@ -24,7 +28,8 @@ ANY = "?"
 class Edit:
     """An edit that removes or weakens a `rule`: the first `old` in `file` becomes `new`.
 
-    For a bug, the suite reports `violated`. For a survivor, it reports nothing, and `why` says why that is right.
+    For a bug, the suite's `check` reports `violated`. For a survivor, the suite reports nothing, and `why` says why
+    that is right.
     """
 
     protocol: str
@@ -33,6 +38,7 @@ class Edit:
     old: str
     new: str
     violated: str | None = None
+    check: str | None = None
     why: str | None = None
 
 
@@ -59,30 +65,32 @@ def edited_files(edit):
 
 
 def findings(edit):
-    """Return the unexpected violations and other problems that the suite of the edited copy reports."""
+    """Return what the suite of the edited copy reports: violations, each with its first check, and other problems."""
     with tempfile.TemporaryDirectory() as folder:
         for name, text in edited_files(edit).items():
             path = Path(folder, name)
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, encoding="utf-8")
         # A new process, so that no copy sees the modules of another.
-        command = [sys.executable, __file__, "--run-suite", edit.violated or ""]
+        command = [sys.executable, __file__, "--run-suite", edit.violated or "", edit.check or ""]
         return json.loads(subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, check=True).stdout)
 
 
-def _run_suite(wanted):
-    """Run the suite of the current folder without its proofs, and stop once `wanted` is violated."""
-    from quorate_reports.commands.suite.config import read_suite
-    from quorate_reports.commands.suite.outcome import violation_name
-    from quorate_reports.commands.suite.runner import expand_sweeps, run_entry
+def _run_suite(wanted, only):
+    """Run the check `only` of the current folder's suite, or else all but its proofs until `wanted` is violated."""
+    from quorate.analyses.suite.config import read_suite
+    from quorate.analyses.suite.preparation import expand_sweeps
+    from quorate.analyses.suite.runner import run_check
+    from quorate.data.trace import violation_name
 
-    found = {"violations": [], "problems": []}
-    for entry in expand_sweeps(read_suite(Path("quorate.toml").resolve()).entries):
-        if entry.engine == "prove":
-            continue
-        outcome = run_entry(entry, threads=1)
+    checks = expand_sweeps(read_suite(Path("quorate.toml").resolve()).checks)
+    checks = [check for check in checks if not isinstance(check, ProofCheck) and only in ("", check.name)]
+    assert checks, f"the suite has no check {only}"
+    found = {"violations": {}, "problems": []}
+    for check in checks:
+        outcome = run_check(replace(check, origin=CheckOrigin(folder=check.origin.folder)), CheckResources(threads=1))
         if outcome.is_unexpected_violation and outcome.counterexample is not None:
-            found["violations"].append(violation_name(outcome.counterexample))
+            found["violations"].setdefault(violation_name(outcome.counterexample), check.name)
         else:
             found["problems"] += outcome.problems
         if wanted in found["violations"] or (wanted == ANY and found["violations"]):
@@ -96,15 +104,17 @@ def _print_findings(protocol, words=""):
             start = time.perf_counter()
             found = findings(edit)
             is_right = edit.violated in found["violations"] if edit.violated else not any(found.values())
-            reported = ", ".join(dict.fromkeys(found["violations"] + found["problems"])) or "nothing"
+            reported = ", ".join(dict.fromkeys([*found["violations"], *found["problems"]])) or "nothing"
             print(
                 f"{'ok ' if is_right else 'BAD'} {edit.rule}: {reported} ({time.perf_counter() - start:.0f} s)",
                 flush=True,
             )
+            if edit.violated and is_right and edit.check is None:
+                print(f"    check = {json.dumps(found['violations'][edit.violated])}")
 
 
 if __name__ == "__main__":
     if sys.argv[1] == "--run-suite":
-        print(json.dumps(_run_suite(sys.argv[2])))
+        print(json.dumps(_run_suite(*sys.argv[2:])))
     else:
         _print_findings(*sys.argv[1:])

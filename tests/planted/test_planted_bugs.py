@@ -29,13 +29,14 @@ def test_planted_bug_is_reported_as_a_violation(edit):
 
 @pytest.mark.parametrize("edit", cases(edit for edit in EDITS if edit.why))
 def test_survivor_passes_the_suite(edit):
-    assert findings(edit) == {"violations": [], "problems": []}
+    assert findings(edit) == {"violations": {}, "problems": []}
 
 
 @pytest.mark.slow
 def test_every_edit_applies_and_has_one_expectation():
     for edit in EDITS:
         assert (edit.violated is None) != (edit.why is None), edit
+        assert (edit.violated is None) == (edit.check is None), edit
         assert edit.violated != ANY, edit
         assert edit.new != edit.old, edit
         assert edit.new in edited_files(edit)[edit.file], edit

@@ -44,12 +44,18 @@ FLOORS = {
         "extensions",
     ],
     "quorate.analyses": [
-        *("corrections", "simulate", "suite", "diff", "reduce", "disk_search", "prove", "check", "hunt", "show"),
+        *("corrections", "simulate", "diff", "reduce", "disk_search", "prove", "check", "hunt", "suite", "show"),
         "mutation",
     ],
     "quorate_reports": ["extension_table", "text", "diagrams, formats", "html, cli", "commands", "extensions"],
 }
 CORE_RULE = "the core reaches an extension only through `extension_table`"
+SUITE_RULE = "the checker schedules and judges a suite's checks; the reports call `suite.run` and read its result"
+SUITE_INTERFACE = [
+    *("run", "result", "checks", "claims", "config", "config_schema", "shipped", "model_facts"),
+    *("answer.SuiteAnswer", "baseline.COUNT_FIELDS", "behavior.BehaviorChange", "vacuity.VacuousInvariant"),
+    *("outcome.CheckOutcome", "outcome.outcome_exit_code"),
+]
 # The only core files that may name a module of an extension. The first lists the public names.
 TABLES = {
     "checker/quorate/__init__.py",
@@ -163,7 +169,20 @@ def broken_rule(item: Import) -> str | None:
         return None
     if theirs != ours and theirs not in MAY_IMPORT[ours]:
         return PACKAGES
-    return broken_boundary(item) or broken_layers(item)
+    return broken_suite_rule(item) or broken_boundary(item) or broken_layers(item)
+
+
+def broken_suite_rule(item: Import) -> str | None:
+    if not within(item.importer, "quorate_reports"):
+        return None
+    if within(item.imported, "quorate.analyses.suite"):
+        name = item.imported.removeprefix("quorate.analyses.suite.")
+        return None if any(within(name, allowed) for allowed in SUITE_INTERFACE) else SUITE_RULE
+    # The legacy fixture wraps `quorate.check`, and has nothing to do with suites.
+    is_suite_report = within(item.importer, "quorate_reports.commands.suite") and "legacy" not in item.importer
+    is_public_api = item.imported.split(".")[0] == "quorate" and item.imported.count(".") < 2
+    is_engine = any(within(item.imported, f"quorate.{part}") for part in ("analyses", "search", "host.pool"))
+    return SUITE_RULE if is_suite_report and (is_public_api or is_engine) else None
 
 
 def broken_boundary(item: Import) -> str | None:
@@ -372,6 +391,11 @@ def plant(tree: Path, path: str, text: str) -> None:
     ("path", "text"),
     [
         ("checker/quorate/bad.py", "import quorate_models"),
+        ("reports/quorate_reports/bad.py", "from quorate.analyses.suite.scheduler import run_checks"),
+        ("reports/quorate_reports/bad.py", "from quorate.analyses.suite.runner import run_check"),
+        ("reports/quorate_reports/bad.py", "from quorate.analyses.suite.answer import decide_answer"),
+        ("reports/quorate_reports/bad.py", "from quorate.analyses.suite import outcome"),
+        ("reports/quorate_reports/commands/suite/bad.py", "from quorate import check"),
         ("checker/quorate/bad.py", "from quorate_models import paxos"),
         ("checker/quorate/bad.py", "from quorate_reports.cli.main import main"),
         ("checker/quorate/__init__.py", "import quorate_invariants.raft as raft"),

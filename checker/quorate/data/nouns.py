@@ -67,3 +67,8 @@ def plural_noun(noun: str) -> str:
     if re.search(r"[^aeiou]y$", last):
         return f"{noun[:-1]}ies"
     return f"{noun}es" if last.endswith(("s", "x", "z", "ch", "sh")) else f"{noun}s"
+
+
+def pluralize(number: int, noun: str, plural: str | None = None) -> str:
+    """Format a count with its noun: `1 state`, `1,146 states`. Pass `plural` for an irregular noun."""
+    return f"{number:,} {noun}" if number == 1 else f"{number:,} {plural or noun + 's'}"

@@ -393,3 +393,8 @@ class FoundLemma:
     source: str
     condition: str = ""
     sentence: str = ""
+
+
+def action_labels(result: CheckResult) -> dict[str, str]:
+    """Return the labels of the actions that are steps of a database transaction, by action name."""
+    return {action.name: action.label for action in result.actions if action.label != action.name}

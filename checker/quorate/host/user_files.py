@@ -12,6 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import BinaryIO, Literal
 
+from quorate.data.errors import UsageError
 from quorate.host.digest import digest
 from quorate.host.files import replace_file
 
@@ -120,3 +121,16 @@ def _copy_metadata(original: Path, copy: Path, *, must_keep_owner: bool) -> None
     with suppress(PermissionError):
         shutil.copystat(original, copy)
         os.utime(copy)
+
+
+def require_writable(folder: Path, option: str) -> None:
+    """Raise UsageError if `folder` cannot be created or written to, so that a command fails before it searches."""
+    try:
+        existing = next(path for path in (folder, *folder.absolute().parents) if path.exists())
+        reason = "" if existing.is_dir() else f"{existing} is not a folder"
+        if not reason and not os.access(existing, os.W_OK | os.X_OK):
+            reason = f"{existing} is not writable"
+    except OSError as error:
+        reason = error.strerror or str(error)
+    if reason:
+        raise UsageError(f"{option} {folder}: cannot save files there: {reason}", hint="choose another folder")

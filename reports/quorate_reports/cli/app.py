@@ -95,7 +95,7 @@ def _dispatch(
         return 0
     folder = getattr(options, "folder", None)
     if folder is not None:
-        from quorate_reports.cli.save_trace import require_writable
+        from quorate.host.user_files import require_writable
 
         require_writable(folder, "--out")
     _warn_about_local_copies(options, errors)

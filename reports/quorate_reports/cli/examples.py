@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from quorate.data.nouns import pluralize
 from quorate.language.loading.finder import find_model, find_variants, split_spec
 from quorate_reports.cli.catalog import (
     ShippedModel,
@@ -20,7 +21,6 @@ from quorate_reports.cli.options import TextOrJson, argument, is_json, report_fo
 from quorate_reports.text.console import BOLD, DIM, GOOD, WARN, TextPage, write_prose
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import format_parameters, printable
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.language.model import Model

@@ -19,7 +19,7 @@ from typing import Any, Literal, TypeAlias, TypeVar, assert_never, get_args
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.files import portable_path
-from quorate_reports.cli.faults import merge_faults, parse_faults
+from quorate.language.loading.fault_budgets import merge_faults, parse_faults
 
 Options = TypeVar("Options")
 MODEL_HELP = "A shipped protocol (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."

@@ -7,9 +7,10 @@ import time
 from collections.abc import Callable
 from typing import TextIO
 
+from quorate.data.nouns import pluralize
 from quorate.data.results import Progress, Walks
 from quorate.host.console import enable_ansi_escapes
-from quorate_reports.text.wording import format_bytes, format_duration, format_rate, format_walks, pluralize
+from quorate_reports.text.wording import format_bytes, format_duration, format_rate, format_walks
 
 LIVE_INTERVAL = 0.1
 PLAIN_INTERVAL = 5.0

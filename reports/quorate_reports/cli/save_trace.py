@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 from quorate.data.errors import UsageError
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Source, Trace
+from quorate.execution.trace_files.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
 from quorate.execution.trace_model import model_for_trace
-from quorate.host.user_files import require_replaceable, write_user_file
+from quorate.host.user_files import require_replaceable, require_writable, write_user_file
 from quorate.language.loading.finder import split_spec
-from quorate_reports.formats.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -82,19 +82,6 @@ def _render_trace_files(trace: Trace, model: type[Model] | None) -> Iterator[tup
     if model is not None:
         graph = failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace)
         yield ".dot", trace_graph_to_dot(trace, graph).encode(errors="backslashreplace")
-
-
-def require_writable(folder: Path, option: str) -> None:
-    """Raise UsageError if `folder` cannot be created or written to, so that a command fails before it searches."""
-    try:
-        existing = next(path for path in (folder, *folder.absolute().parents) if path.exists())
-        reason = "" if existing.is_dir() else f"{existing} is not a folder"
-        if not reason and not os.access(existing, os.W_OK | os.X_OK):
-            reason = f"{existing} is not writable"
-    except OSError as error:
-        reason = error.strerror or str(error)
-    if reason:
-        raise UsageError(f"{option} {folder}: cannot save files there: {reason}", hint="choose another folder")
 
 
 def require_report_file(path: Path, option: str) -> None:

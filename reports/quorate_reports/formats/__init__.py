@@ -1,4 +1,4 @@
 """Machine-readable output: JSON with schemas, ITF traces, JUnit XML, GitHub annotations and SQL scripts.
 
-Start with `check_json` for results and `trace_file` for traces.
+Start with `check_json`.
 """

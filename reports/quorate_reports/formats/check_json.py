@@ -13,8 +13,8 @@ from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult, Symmetry
 from quorate.data.trace import Data
 from quorate.data.verdict import Cut, Inconclusive, Vacuous, Verdict, Violated
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.host.files import portable_path
-from quorate_reports.formats.trace_file import trace_to_data
 
 
 def check_to_data(

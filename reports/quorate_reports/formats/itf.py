@@ -13,12 +13,11 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
-from quorate_reports.formats.trace_file import metadata_to_data
+from quorate.execution.trace_files.itf_reader import ACTION_VAR, PICKS_VAR, UNIT
+from quorate.execution.trace_files.trace_file import metadata_to_data
 from quorate_reports.text.wording import failure_label
 
 ITF_SPEC_URL = "https://apalache-mc.org/docs/adr/015adr-trace.html"
-ACTION_VAR, PICKS_VAR = "mbt::actionTaken", "mbt::nondetPicks"
-UNIT: Mapping[str, Any] = {"#tup": []}
 
 
 def trace_to_itf(trace: Trace) -> dict[str, Any]:
@@ -61,11 +60,6 @@ def reject_growing_loop(trace: Trace) -> None:
 
 def trace_to_itf_json(trace: Trace) -> str:
     return json.dumps(trace_to_itf(trace), indent=2, ensure_ascii=False) + "\n"
-
-
-def is_itf(data: Any) -> bool:
-    """Return True if parsed JSON looks like an ITF trace."""
-    return isinstance(data, dict) and "vars" in data and "states" in data
 
 
 def _encode_state(step: StepData, index: int, argument_names: Mapping[str, None]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 
 from quorate.data.errors import LoadError, QuorateError
+from quorate.data.nouns import pluralize
 from quorate.data.results import CheckResult
 from quorate.data.trace import Data
 from quorate.data.verdict import (
@@ -25,7 +26,7 @@ from quorate.data.verdict import (
 from quorate_reports.formats.errored_check import ErroredCheck
 from quorate_reports.text.trace import trace_to_text
 from quorate_reports.text.values import format_value, printable
-from quorate_reports.text.wording import failure_label, format_model_call, pluralize
+from quorate_reports.text.wording import failure_label, format_model_call
 
 TRACE_WIDTH = 120
 

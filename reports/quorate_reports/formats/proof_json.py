@@ -22,8 +22,8 @@ from quorate.data.reasons.parameterized import (
 )
 from quorate.data.results import FoundLemma, PropertyResult
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.host.files import portable_path
-from quorate_reports.formats.trace_file import trace_to_data
 
 
 def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence[Path] = ()) -> dict[str, Any]:

@@ -9,9 +9,9 @@ from typing import Any
 from markupsafe import Markup
 
 from quorate.data.trace import Fault, Trace
+from quorate.execution.trace_files.trace_file import trace_file_stem, trace_to_data
 from quorate.language.model import Model
 from quorate_reports.diagrams.sequence.diagram import build_diagram
-from quorate_reports.formats.trace_file import trace_file_stem, trace_to_data
 from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.state_table import StateTable, build_state_tables

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import SuggestProve, describe_note
-from quorate.data.results import Audit, CheckResult, PropertyResult
+from quorate.data.results import Audit, CheckResult, PropertyResult, action_labels
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.coverage import write_coverage_table
 from quorate_reports.text.properties import NOT_APPLICABLE_REASON, group_properties, vacuity_hint, verdict_label
-from quorate_reports.text.step_labels import action_labels, with_step_labels
+from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
@@ -20,7 +21,6 @@ from quorate_reports.text.wording import (
     format_rate,
     format_symmetry,
     format_z3_result,
-    pluralize,
     proof_style,
 )
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from quorate.data.errors import Diagnostic
+from quorate.data.nouns import pluralize
 from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 MAX_DIAGNOSTICS = 10
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import (
     AdviceNote,
     LargestVariable,
@@ -14,13 +15,13 @@ from quorate.data.reasons.advice import (
     command_label,
     describe_note,
 )
-from quorate.data.results import CheckResult, PropertyResult, Walks
+from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
 from quorate_reports.text.scope import format_statistics, reduction_lines, scope_lines
-from quorate_reports.text.step_labels import action_labels, with_step_labels
+from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.trace import write_trace_headline, write_violation
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
@@ -30,7 +31,6 @@ from quorate_reports.text.wording import (
     format_rate,
     format_setup,
     format_walks,
-    pluralize,
     trace_headline,
     verdict_style,
 )

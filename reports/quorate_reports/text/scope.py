@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult, ReducedSearch
 from quorate.data.verdict import Cut
@@ -18,7 +19,6 @@ from quorate_reports.text.wording import (
     format_duration,
     format_full_graph_uses,
     format_symmetry,
-    pluralize,
 )
 
 

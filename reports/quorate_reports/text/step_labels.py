@@ -6,15 +6,9 @@ from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any, TypeVar
 
-from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 
 T = TypeVar("T")
-
-
-def action_labels(result: CheckResult) -> dict[str, str]:
-    """Return the labels of the actions that are steps of a database transaction, by action name."""
-    return {action.name: action.label for action in result.actions if action.label != action.name}
 
 
 def with_step_labels(result: T, labels: Mapping[str, str]) -> T:

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
 
+from quorate.data.nouns import pluralize
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
 from quorate_reports.text.styled import Segment, segment_text
 from quorate_reports.text.values import Change, format_short_call, format_step, format_value, printable
 from quorate_reports.text.view import TIME_VAR, StateView
-from quorate_reports.text.wording import pluralize
 
 NO_CHANGE = ("nothing changes", DIM)
 NO_VISIBLE_CHANGE = ("only hidden variables change", DIM)

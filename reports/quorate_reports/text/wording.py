@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
-from quorate.data.nouns import node_noun, with_article
+from quorate.data.nouns import node_noun, pluralize, with_article
 from quorate.data.property_kinds import TraceKind
 from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import Symmetry, UncaughtError, Walks
@@ -30,11 +30,6 @@ from quorate_reports.text.values import format_call, format_parameters, printabl
 
 WITNESS_KINDS: tuple[TraceKind, ...] = ("reachable", "run")
 """The trace kinds that are not counterexamples: a reachability witness and an ordinary execution."""
-
-
-def pluralize(number: int, noun: str, plural: str | None = None) -> str:
-    """Format a count with its noun: `1 state`, `1,146 states`. Pass `plural` for an irregular noun."""
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {plural or noun + 's'}"
 
 
 def format_bytes(number: int) -> str:

@@ -25,7 +25,7 @@ from quorate.data.errors import DeclarationError
 from quorate.execution.explain_property import explain_property
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.text.trace import trace_to_text
 
 

@@ -16,8 +16,8 @@ from quorate.data.errors import UsageError
 from quorate.host.processes import start_child, stop_child
 from quorate.language.faults.injection import with_faults
 from quorate.language.loading.finder import find_model
+from quorate.language.loading.git_revisions import open_model
 from quorate.language.source.parse_cache import exec_source
-from quorate_reports.cli.git_revisions import open_model
 
 COUNTER = """
 import threading

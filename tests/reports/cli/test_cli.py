@@ -14,11 +14,11 @@ from quorate.data.errors import Exit, InternalError, LoadError, UsageError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, Inconclusive
+from quorate.execution.trace_files.load_trace import read_trace
 from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.catalog import model_kinds
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.error_handling import run_reporting_errors
-from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.text.console import TextPage
 
 SHIPPED = set(installed_model_names())

@@ -13,14 +13,14 @@ from unicodedata import normalize
 
 import pytest
 
+from quorate.analyses.suite.baseline import format_baseline, read_baseline
+from quorate.analyses.suite.config import read_suite
+from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import Exit
-from quorate_reports.cli.load_trace import read_trace
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.trace_file import trace_to_json
 from quorate_reports.commands.mutation.survivors import read_survivors
-from quorate_reports.commands.suite.baseline import format_baseline, read_baseline
-from quorate_reports.commands.suite.config import read_suite
-from quorate_reports.commands.suite.outcome import BaselineCounts
 from quorate_reports.formats.itf import trace_to_itf_json
-from quorate_reports.formats.trace_file import trace_to_json
 
 SAVED = {
     "utf-8": str.encode,
@@ -41,7 +41,7 @@ def place(request, trace):
     suite = '# für Größe\n[[check]]\nmodel = "größe.py"\nparameters = { "höhe" = 3 }\n'
     survivors = '[[survivor]]\nmethod = "öffne"\nwas = """\nx\ny"""\nnow = ""\nwhy = "gleichgültig"\n'
     return {
-        "suite": (suite, lambda path: read_suite(path).entries),
+        "suite": (suite, lambda path: read_suite(path).checks),
         "baseline": (format_baseline({"größe.py": FACTS}), read_baseline),
         "survivors": (survivors, read_survivors),
         "trace": (trace_to_json(trace), read_trace),

@@ -6,8 +6,8 @@ import pytest
 
 from quorate import Bound, Int, Model, Param
 from quorate.data.errors import ParameterError, UsageError
-from quorate_reports.cli.parameter_sweeps import MAX_SWEEP_POINTS, parse_parameters
-from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
+from quorate.data.quantities import parse_bytes, parse_count, parse_seconds
+from quorate.language.loading.parameter_sweeps import MAX_SWEEP_POINTS, parse_parameters
 
 
 class Small(Model):

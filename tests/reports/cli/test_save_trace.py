@@ -9,11 +9,11 @@ import pytest
 from quorate import check
 from quorate.analyses.show.state_graph import MAX_FAILURE_GRAPH_STATES, failure_graph
 from quorate.data.errors import Exit
+from quorate.execution.trace_files.trace_file import trace_file_stem
 from quorate.language.loading.finder import find_model
 from quorate_reports.cli.save_trace import save_traces
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
-from quorate_reports.formats.trace_file import trace_file_stem
 
 
 @pytest.mark.parametrize("name", ["trace", "fault_trace", "long_trace", "cti_trace"])

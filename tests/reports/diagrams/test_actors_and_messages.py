@@ -23,11 +23,11 @@ from quorate import (
 )
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_models.paxos import Paxos
 from quorate_models.paxos_roles import PaxosRoles
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.message_labels import DrawnMessage, label_messages
-from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
 from quorate_reports.text.view import StateView
 
 

@@ -32,9 +32,9 @@ from quorate.execution.bound_counters import bound_counters
 from quorate.execution.explain_property import explain_property
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate.language.actions import ignoring_bounds
 from quorate_reports.diagrams.sequence.diagram import build_diagram
-from quorate_reports.formats.trace_file import trace_from_data, trace_to_json
 from quorate_reports.html.traces import trace_to_html
 from quorate_reports.text.values import format_step
 

@@ -10,13 +10,13 @@ from quorate.data.trace import StepData, Trace
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.rerun import rerun
+from quorate.execution.trace_files.itf_reader import trace_from_itf
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence_report
 from quorate_reports.formats.itf import trace_to_itf
-from quorate_reports.formats.itf_reader import trace_from_itf
-from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.trace import write_trace_report
 

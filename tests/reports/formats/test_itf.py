@@ -13,10 +13,10 @@ from hypothesis import strategies as st
 
 from quorate.data.errors import Exit, UsageError
 from quorate.data.trace import Source, StepData, Trace
-from quorate_reports.cli.load_trace import read_trace
+from quorate.execution.trace_files.itf_reader import trace_from_itf
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.trace_file import MAX_NESTING_DEPTH, trace_to_json
 from quorate_reports.formats.itf import trace_to_itf, trace_to_itf_json
-from quorate_reports.formats.itf_reader import trace_from_itf
-from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, trace_to_json
 
 TRACES = ["trace", "fault_trace", "lasso", "cti_trace"]
 

@@ -9,10 +9,10 @@ import pytest
 from jsonschema import Draft202012Validator, ValidationError
 
 from quorate.data.errors import Exit
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.formats.proof_json import proof_result_to_data
 from quorate_reports.formats.schemas import bundled_schema, schema_names
-from quorate_reports.formats.trace_file import trace_to_data
 
 TRACES = ["trace", "fault_trace", "long_trace", "lasso", "cti_trace"]
 

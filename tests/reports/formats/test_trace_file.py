@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from quorate.data.errors import Span, UsageError
 from quorate.data.trace import Fault, Source, StepData, Trace
-from quorate_reports.cli.load_trace import read_trace
-from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, trace_from_data, trace_to_data, trace_to_json
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.trace_file import MAX_NESTING_DEPTH, trace_from_data, trace_to_data, trace_to_json
 
 names = st.text(min_size=1, max_size=8).filter(lambda text: not text.startswith("#"))
 scalars = st.none() | st.booleans() | st.integers() | st.text(max_size=8)

@@ -1,11 +1,11 @@
 """Time in traces: a tick is shown once, instead of as a change to every timer."""
 
 from quorate import Int, Map, Model, Node, Timer, action, check, invariant, require
+from quorate.execution.trace_files.itf_reader import trace_from_itf
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.formats.itf import trace_to_itf
-from quorate_reports.formats.itf_reader import trace_from_itf
-from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
 from quorate_reports.text.view import StateView
 
 

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from enum import Enum
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.check.check import check
-from quorate.analyses.simulate.simulate import simulate
-from quorate.analyses.suite.step_sequence import follow_sequence
+from quorate.analyses.suite.checks import CheckOrigin, ScenarioCheck, SearchCheck, SimulationCheck, SuiteCheck
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.runner import CheckResources, run_on_build
+from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.compiler.build import ModelBuild
 from quorate.data.results import CheckResult, Progress
 from quorate.data.trace import violation_name
@@ -64,23 +64,23 @@ class CheckObservation:
 
 
 @dataclass(frozen=True)
-class MutationCheck(ABC):
-    """A check that runs on the original model and on each of its mutants.
-
-    `limits` has arguments of `quorate.check`, such as `max_time`. `expected` is the original's verdict if that is not a
-    passing one: "violated", "vacuous" or "inconclusive".
-    """
+class MutationCheck:
+    """A search, scenario or simulation that runs on the original model and on each of its mutants."""
 
     setup: CheckSetup
+    definition: SuiteCheck
     name: str = ""
-    limits: Mapping[str, Any] = field(default_factory=dict)
-    expected: str | None = None
 
-    @abstractmethod
-    def run(
-        self, build: ModelBuild, limits: Mapping[str, Any], interrupted: Callable[[], bool] | None
-    ) -> CheckObservation:
-        """Run the check on one thread, because several mutants are checked in parallel."""
+    @property
+    def expected(self) -> str | None:
+        """The original's verdict if that is not a passing one: "violated", "vacuous" or "inconclusive"."""
+        is_passing = isinstance(self.definition, ScenarioCheck) or self.definition.expects_to_hold
+        return None if is_passing else self.definition.verdict
+
+    @property
+    def is_search(self) -> bool:
+        """True for the only kind of check that can show equivalence."""
+        return isinstance(self.definition, SearchCheck)
 
     @property
     def can_kill(self) -> bool:
@@ -90,95 +90,43 @@ class MutationCheck(ABC):
     @property
     def is_exhaustive(self) -> bool:
         """True if the check has shown that the original has no violation of its kind."""
-        return self.expected != "inconclusive"
-
-
-@dataclass(frozen=True)
-class Search(MutationCheck):
-    """A breadth-first search, with the options of `quorate.check`. Only searches can show equivalence."""
-
-    properties: tuple[str, ...] = ()
-    deadlock: bool = False
-    reduce: bool = False
+        return self.expected != "inconclusive" and not isinstance(self.definition, SimulationCheck)
 
     def run(
         self, build: ModelBuild, limits: Mapping[str, Any], interrupted: Callable[[], bool] | None
     ) -> CheckObservation:
-        result = check(
-            build,
-            properties=self.properties or None,
-            deadlock=self.deadlock,
-            reduce=self.reduce,
-            with_digest=not self.reduce,
-            threads=1,
-            interrupted=interrupted,
-            **limits,
-        )
-        if isinstance(result.verdict, Violated):
-            # The counts depend on where the search stopped.
-            return _observe(result, (violation_name(result.verdict.trace), len(result.verdict.trace)))
-        return _observe(result, (result.digest, result.states.distinct, result.states.cut))
-
-
-@dataclass(frozen=True, kw_only=True)
-class Scenario(MutationCheck):
-    """A `sequence` of steps that must be possible, or, unless it `is_allowed`, whose last step must be impossible."""
-
-    sequence: str
-    is_allowed: bool
-
-    def run(
-        self, build: ModelBuild, limits: Mapping[str, Any], interrupted: Callable[[], bool] | None
-    ) -> CheckObservation:
+        """Run the check on one thread, because several mutants are checked in parallel."""
+        # The original model is the baseline of its mutants, so a search needs its digest.
+        check = replace(self.definition, limits=limits, origin=CheckOrigin(has_baseline=True))
         reports: list[Progress] = []
-        result = follow_sequence(
-            build.model, self.sequence, threads=1, interrupted=interrupted, on_progress=reports.append, **limits
+        outcome = run_on_build(
+            check, build, CheckResources(threads=1, interrupted=interrupted, on_progress=reports.append)
         )
-        # A scenario has no counts. One that ends before its first progress report is cheap.
-        cost = reports[-1].generated if reports else 0
-        if result.stopped is not None:
-            return CheckObservation(result.stopped.name, stopped=result.stopped.reason)
-        if result.is_possible:
-            return CheckObservation(
-                "allowed", "" if self.is_allowed else "the forbidden sequence can happen", cost=cost
-            )
-        if result.is_forbidden and not self.is_allowed:
-            return CheckObservation("forbidden", cost=cost)
-        return CheckObservation("forbidden", f"{result.blocked} cannot happen")
+        result = outcome.result
+        if isinstance(result, SequenceResult):
+            # A scenario has no counts. One that ends before its first progress report is cheap.
+            return _observe_scenario(outcome, result, cost=reports[-1].generated if reports else 0)
+        assert isinstance(result, CheckResult), f"{check.name} cannot run on mutants"
+        observation = _observe(result, _fingerprint(result))
+        return replace(observation, stopped="") if outcome.is_sampled else observation
 
 
-@dataclass(frozen=True, kw_only=True)
-class Simulation(MutationCheck):
-    """Seeded random walks, with the options of `quorate.simulate`."""
+def _observe_scenario(outcome: CheckOutcome, result: SequenceResult, cost: int) -> CheckObservation:
+    if result.stopped is not None:
+        return CheckObservation(outcome.verdict, stopped=result.stopped.reason)
+    failure = ""
+    if outcome.problems:
+        failure = outcome.problems[0] if result.is_possible else f"{result.blocked} cannot happen"
+    return CheckObservation(outcome.verdict, failure, cost=cost)
 
-    walks: int
-    depth: int
-    seed: int
-    properties: tuple[str, ...] = ()
-    deadlock: bool = False
 
-    @property
-    def is_exhaustive(self) -> bool:
-        return False
-
-    def run(
-        self, build: ModelBuild, limits: Mapping[str, Any], interrupted: Callable[[], bool] | None
-    ) -> CheckObservation:
-        result = simulate(
-            build,
-            properties=self.properties or None,
-            deadlock=self.deadlock,
-            walks=self.walks,
-            depth=self.depth,
-            seed=self.seed,
-            max_time=limits.get("max_time"),
-            threads=1,
-            interrupted=interrupted,
-        )
-        assert result.walks is not None
-        observation = _observe(result, (result.states.generated, result.states.terminal, result.states.cut))
-        is_clean = isinstance(result.verdict, Inconclusive) and result.verdict.cause == "walks"
-        return replace(observation, stopped="") if is_clean and result.walks.count >= self.walks else observation
+def _fingerprint(result: CheckResult) -> Hashable:
+    if result.walks is not None:
+        return result.states.generated, result.states.terminal, result.states.cut
+    if isinstance(result.verdict, Violated):
+        # The counts depend on where the search stopped.
+        return violation_name(result.verdict.trace), len(result.verdict.trace)
+    return result.digest, result.states.distinct, result.states.cut
 
 
 def _observe(result: CheckResult, fingerprint: Hashable) -> CheckObservation:

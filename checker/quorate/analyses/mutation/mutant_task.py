@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias
 
 from quorate.analyses.check.check import check
 from quorate.analyses.diff.diff import compare
-from quorate.analyses.mutation.checks import CheckObservation, CheckSetup, Search
+from quorate.analyses.mutation.checks import CheckObservation, CheckSetup
 from quorate.analyses.mutation.mutants import Mutant
 from quorate.analyses.mutation.original import OriginalRun
 from quorate.compiler.build import ModelBuild
@@ -46,7 +46,7 @@ class MutantTask:
     def __init__(self, mutant: Mutant, originals: Sequence[OriginalRun], unviolated: frozenset[str]) -> None:
         self.mutant, self.originals, self.unviolated = mutant, originals, unviolated
         # The configurations in which the mutant is, or will be, compared with the original.
-        self.compared: list[CheckSetup] = [run.check.setup for run in originals if isinstance(run.check, Search)]
+        self.compared: list[CheckSetup] = [run.check.setup for run in originals if run.check.is_search]
         # The status if no check kills the mutant or reaches a limit. Comparisons stop once it is "survived".
         self.likeness = MutantFinding("equivalent" if self.compared else "survived")
 
@@ -113,7 +113,7 @@ class MutantTask:
             self.likeness = MutantFinding("survived")
         if self.likeness.status == "survived":
             return
-        if not isinstance(original.check, Search):
+        if not original.check.is_search:
             if original.check.setup not in self.compared:
                 self.compared.append(original.check.setup)
                 if _differs_in_small_instance(original, build):

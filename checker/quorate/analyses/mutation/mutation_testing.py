@@ -12,10 +12,11 @@ from multiprocessing.connection import Connection, wait
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.mutation.checks import CheckSetup, MutationCheck, Search
+from quorate.analyses.mutation.checks import CheckSetup, MutationCheck
 from quorate.analyses.mutation.mutant_task import MutantFinding, MutantStatus, MutantTask
 from quorate.analyses.mutation.mutants import Mutant, generate_mutants
 from quorate.analyses.mutation.original import OriginalRun, run_originals
+from quorate.analyses.suite.checks import SearchCheck
 from quorate.data.errors import InternalError, NothingCheckedError, QuorateError
 from quorate.host.processes import ChildProcess, start_child, stop_child
 from quorate.language.loading.finder import find_model
@@ -90,7 +91,7 @@ def run_mutation_tests(
     Raises UsageError if an original model fails a check, NothingCheckedError if there are no mutants, KeyboardInterrupt
     once `interrupted`, and any error from loading or checking a model.
     """
-    checks = [Search(checks)] if isinstance(checks, CheckSetup) else checks
+    checks = [MutationCheck(checks, SearchCheck(checks.spec))] if isinstance(checks, CheckSetup) else checks
     with ExitStack() as stack:
         originals = run_originals(checks, stack, min_seconds, interrupted)
         first = next(original for original in originals if original.check.expected is None)

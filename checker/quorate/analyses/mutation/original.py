@@ -36,7 +36,7 @@ class OriginalRun:
         self.states = observation.cost if result is None else result.states.distinct
         properties = () if result is None else result.properties
         self.unreached = {p.name for p in properties if p.kind == "reachable" and isinstance(p.verdict, Inconclusive)}
-        self.limits = dict(check.limits)
+        self.limits: dict[str, Any] = dict(check.definition.limits)
         derived = {"max_time": max(min_seconds, TIMEOUT_FACTOR * seconds), "max_states": 20 * self.states + 1_000_000}
         for name, limit in derived.items():
             self.limits[name] = min(limit, self.limits.get(name, limit))
@@ -64,7 +64,7 @@ def run_originals(
         with ExitStack() as search:
             build = search.enter_context(check.setup.build())
             start = time.perf_counter()
-            observation = check.run(build, check.limits, interrupted)
+            observation = check.run(build, check.definition.limits, interrupted)
             if interrupted():
                 raise KeyboardInterrupt
             _require_expected_result(check, observation)

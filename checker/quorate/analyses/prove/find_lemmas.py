@@ -9,10 +9,11 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.analyses.prove.goals import skipped_properties
 from quorate.analyses.prove.lemmas.inference import LemmaInference
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
-from quorate.analyses.prove.prove import prove, skipped_properties
+from quorate.analyses.prove.prove import prove
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import NothingCheckedError

@@ -1,1 +1,4 @@
-"""Scenario tests: check that a model allows or forbids a given sequence of steps. See `step_sequence.py`."""
+"""Suites of checks, and their baselines.
+
+Start with `run`. `config` reads a suite, `scheduler` and `runner` execute its `checks`, and `answer` judges them.
+"""

@@ -13,12 +13,13 @@ from quorate.data.errors import Exit, QuorateError, UsageError
 from quorate.data.reasons.advice import ExpectedViolationMissed, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
+from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.language.generated_steps import declared_variables
+from quorate.language.loading.fault_budgets import load_with_faults
+from quorate.language.loading.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate_reports.cli.error_handling import write_error
-from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import parameter_hint, shell_command
-from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate_reports.cli.save_trace import require_report_file
 from quorate_reports.commands.check.next_commands import suggest_next_steps, suggest_reduce
 from quorate_reports.commands.check.options import CheckOptions
@@ -26,7 +27,6 @@ from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
 from quorate_reports.commands.check.state_layout import layout_to_data, write_layout
 from quorate_reports.formats.check_json import check_to_data, error_to_data, sweep_to_data
 from quorate_reports.formats.errored_check import ErroredCheck
-from quorate_reports.formats.trace_file import sanitize_file_name
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.result import write_check_report, write_headline, write_next_step, write_notes
 from quorate_reports.text.scope import not_checked_lines

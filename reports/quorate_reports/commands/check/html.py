@@ -12,7 +12,7 @@ from quorate.data.errors import join_names
 from quorate.data.reasons.advice import AdviceNote, describe_note
 from quorate.data.reasons.inconclusive import StoppedAtFault, StoppedAtViolation
 from quorate.data.reasons.symmetry import describe_full_graph_use
-from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.results import CheckResult, PropertyResult, action_labels
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.language.model import Model
@@ -24,7 +24,7 @@ from quorate_reports.text.details import detailed_verdict, verdict_remark
 from quorate_reports.text.properties import doc_summary, group_properties
 from quorate_reports.text.result import counterexamples, format_headline
 from quorate_reports.text.scope import format_statistics, reduction_lines
-from quorate_reports.text.step_labels import action_labels, with_step_labels
+from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.values import format_value, printable
 from quorate_reports.text.wording import (
     CSS_CLASSES,

@@ -10,6 +10,7 @@ from typing import Any
 from quorate.compiler.compile_error import source_order
 from quorate.compiler.lint import lint_model
 from quorate.data.errors import Diagnostic, Exit, InternalError, LoadError, QuorateError, Span, UsageError, join_names
+from quorate.data.nouns import pluralize
 from quorate.language.loading.finder import NoModelError, find_models, resolve_model_file, split_spec
 from quorate.language.source.locations import class_span
 from quorate_reports.commands.check.model_files import may_define_model
@@ -17,7 +18,6 @@ from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.formats.check_json import error_to_data, lint_to_data
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.diagnostics import write_diagnostic, write_lint_report
-from quorate_reports.text.wording import pluralize
 
 HONORED_OPTIONS = {"only_read", "skip_non_models", "watch", "format", "quiet", "no_z3", "no_symmetry"}
 """The fields of the options that `--only-read` accepts. It never uses z3 or symmetry reduction."""

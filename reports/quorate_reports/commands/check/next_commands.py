@@ -16,9 +16,9 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
 from quorate.host import shell
 from quorate.host.deadline import Deadline
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data, increment_parameters
-from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
     MODEL_HELP,
     along_option,

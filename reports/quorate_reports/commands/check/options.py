@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, TypeAlias
 
-from quorate_reports.cli.faults import FaultBudgets
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,

@@ -26,12 +26,12 @@ def suggest_suite(model: type[Model], spec: str) -> list[SuggestedCommand]:
     if resolve_model_file(name) or installed_model_location(name) is None:
         return []
     # Imported lazily: the suite reader takes longer to import than most models take to check.
-    from quorate_reports.commands.suite.shipped import CATALOG_FILENAME, read_shipped_suite, shipped_suite_file
+    from quorate.analyses.suite.shipped import CATALOG_FILENAME, read_shipped_suite, shipped_suite_file
 
     try:
         if shipped_suite_file(name).name == CATALOG_FILENAME:
             return []
-        models = {entry.model for entry in read_shipped_suite(name).entries}
+        models = {entry.model for entry in read_shipped_suite(name).checks}
     except UsageError:
         return []
     goal: CommandGoal = "run suite with liveness" if _liveness_subclass_spec(model, spec) in models else "run suite"

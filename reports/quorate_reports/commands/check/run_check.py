@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING, Any
 import quorate
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
+from quorate.data.quantities import parse_bytes, parse_count, parse_seconds
 from quorate.data.reasons.advice import AdviceNote
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated
+from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.progress import ProgressLine
-from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.commands.check.spill_to_disk import should_spill, unused_store_folder
 from quorate_reports.commands.disk_search.dask_cluster import cluster_executor

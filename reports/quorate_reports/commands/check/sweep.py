@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from quorate.data.nouns import pluralize
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, worst_verdict
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.properties import is_proved, verdict_label
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import VERDICT_MARKS, format_assumptions, format_duration, pluralize, verdict_style
+from quorate_reports.text.wording import VERDICT_MARKS, format_assumptions, format_duration, verdict_style
 
 COLUMN_GAP = 2
 

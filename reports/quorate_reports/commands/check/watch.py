@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.data.nouns import pluralize
 from quorate.host.console import enable_ansi_escapes
 from quorate.language.loading.finder import resolve_model_file, split_spec
 from quorate.language.loading.importer import loaded_files
 from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.commands.check.run_check import parse_limits
 from quorate_reports.text.console import DIM, TextPage
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate_reports.commands.check.options import CheckOptions

@@ -14,7 +14,7 @@ from quorate.data.results import CheckResult
 from quorate.data.verdict import exit_code, worst_verdict
 from quorate.host import shell
 from quorate.language.loading.finder import find_function
-from quorate_reports.cli.git_revisions import open_model
+from quorate.language.loading.git_revisions import open_model
 from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import TextPage

@@ -8,7 +8,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
-from quorate_reports.cli.faults import FaultBudgets
+from quorate.data.quantities import parse_count, parse_seconds
+from quorate.language.loading.fault_budgets import FaultBudgets
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.cli.options import (
     LIMITS,
     TextOrJson,
@@ -21,8 +23,6 @@ from quorate_reports.cli.options import (
     parameters_option,
     report_format,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.cli.quantities import parse_count, parse_seconds
 
 if TYPE_CHECKING:
     from quorate.language.model import Model

@@ -8,17 +8,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import NOTHING_CHECKED
+from quorate.data.nouns import pluralize
+from quorate.execution.trace_files.trace_file import trace_to_data
+from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.language.generated_steps import step_label
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.diff.options import DiffOptions
-from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.analyses.diff.results import Difference, Side

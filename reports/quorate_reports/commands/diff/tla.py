@@ -11,13 +11,13 @@ from quorate.analyses.diff.tla.tlc import dump_state_graph
 from quorate.analyses.diff.tla.value_paths import fold_name
 from quorate.analyses.diff.tla.variable_matching import SpecCorrespondence
 from quorate.data.errors import Exit, join_names
+from quorate.data.nouns import pluralize
 from quorate.language.loading.finder import find_function
-from quorate_reports.cli.git_revisions import open_model
+from quorate.language.loading.git_revisions import open_model
 from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 
 def compare_specification(

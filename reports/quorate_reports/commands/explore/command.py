@@ -12,9 +12,12 @@ from starlette.applications import Starlette
 
 import quorate
 from quorate.data.errors import QuorateError, UsageError
+from quorate.data.nouns import pluralize
+from quorate.data.quantities import parse_seconds
 from quorate.data.results import CheckResult, Progress
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.model import Model
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     MODEL_HELP,
     argument,
@@ -24,15 +27,12 @@ from quorate_reports.cli.options import (
     option,
     parameters_option,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.commands.check.html import collect_traces
 from quorate_reports.commands.explore.page import CheckStatus
 from quorate_reports.commands.explore.server import AllowedHosts, explorer_app
 from quorate_reports.html.interactive_walk import ModelExplorer
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 DEFAULT_CHECK_TIME = "60s"
 

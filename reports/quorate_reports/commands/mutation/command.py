@@ -10,9 +10,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.data.nouns import pluralize
+from quorate.data.quantities import parse_count
 from quorate.host.processes import default_workers
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import find_model
-from quorate_reports.cli.faults import FaultBudgets
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.cli.options import (
     MODEL_HELP,
     TextOrJson,
@@ -25,17 +28,14 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.progress import StatusLine
-from quorate_reports.cli.quantities import parse_count
 from quorate_reports.commands.mutation.survivors import AcceptedSurvivors, read_survivors
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.analyses.mutation.checks import CheckSetup
     from quorate.analyses.mutation.mutation_testing import MutantResult, MutationScore
-    from quorate_reports.commands.mutation.suite_checks import SuiteChecks
+    from quorate.analyses.mutation.suite_checks import SuiteChecks
 
 
 @dataclass(frozen=True)
@@ -79,8 +79,8 @@ class MutateCommand:
     def run(self) -> int:
         """Check the mutants, write the report and return its exit code."""
         # Imported lazily, so that `--help` does not load the engines.
+        from quorate.analyses.mutation.suite_checks import find_suite_argument, load_suite_checks
         from quorate_reports.commands.mutation.report import MutationReport
-        from quorate_reports.commands.mutation.suite_checks import find_suite_argument, load_suite_checks
 
         options = self.options
         workers = parse_count(options.workers, "--workers") if options.workers else default_workers()

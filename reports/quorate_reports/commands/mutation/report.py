@@ -9,16 +9,15 @@ from typing import Any
 
 from quorate.analyses.mutation.mutant_task import MutantStatus
 from quorate.analyses.mutation.mutation_testing import MutantResult, MutationScore
+from quorate.analyses.mutation.suite_checks import SuiteChecks
+from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, SuiteCheck
 from quorate.data.errors import NOTHING_CHECKED, Exit
+from quorate.data.nouns import pluralize
 from quorate.host.files import relative_path
-from quorate_reports.commands.mutation.suite_checks import SuiteChecks
 from quorate_reports.commands.mutation.survivors import AcceptedSurvivors
-from quorate_reports.commands.suite.command import BIG_SIZE
-from quorate_reports.commands.suite.config import SuiteEntry
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import format_parameters, printable
-from quorate_reports.text.wording import pluralize
 
 
 @dataclass(frozen=True)
@@ -165,10 +164,10 @@ class MutationReport:
                 page.table(["killed", heading], rows, indent=2, align="r ")
 
 
-def _describe_kind(entry: SuiteEntry) -> str:
+def _describe_kind(entry: SuiteCheck) -> str:
     """Return the kind of a check that does not run on mutants."""
-    if entry.engine == "prove":
+    if isinstance(entry, ProofCheck):
         return "proof"
-    if entry.engine == "replay":
+    if isinstance(entry, ReplayCheck):
         return "saved trace"
-    return "big check" if entry.size == BIG_SIZE else "failing simulation"
+    return "big check" if entry.is_big else "failing simulation"

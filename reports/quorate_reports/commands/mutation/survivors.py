@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from quorate.analyses.suite.config import read_toml, require_list
+from quorate.analyses.suite.config_schema import format_parameter
 from quorate.data.errors import UsageError, did_you_mean
-from quorate_reports.commands.suite.config import read_toml, require_list
-from quorate_reports.commands.suite.config_schema import format_parameter
 
 if TYPE_CHECKING:
     from quorate.analyses.mutation.mutants import Mutant

@@ -6,6 +6,7 @@ import os
 import shutil
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
@@ -72,9 +73,10 @@ def _validate_file_name(file: Path) -> None:
 def _copy_protocol(
     folder: Path, name: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
-    """Copy a bundled protocol into a folder, and run its searches once to record the expected results."""
+    """Copy a bundled protocol into a folder, and run its checks once to record the expected results."""
+    from quorate.analyses.suite.run import run_suite
     from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
-    from quorate_reports.commands.suite.command import BaselineRecording, TestOptions
+    from quorate_reports.commands.suite.progress import SuiteProgress
 
     if folder.suffix == ".py":
         hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
@@ -82,8 +84,8 @@ def _copy_protocol(
     files = protocol_files(name)
     _write_folder(folder, files)
     errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
-    options = TestOptions(suites=(str(folder / "quorate.toml"),), update=True, format="json")
-    code = BaselineRecording(options, TextPage.in_memory(80), errors, interrupted).run()
+    with closing(SuiteProgress(errors, verbose=False)) as progress:
+        code = run_suite(folder / "quorate.toml", update=True, interrupted=interrupted, observer=progress).exit_code
     if code != Exit.HOLDS:
         # Delete the baseline, or an unfinished search would become the expected result.
         (folder / "quorate.lock").unlink(missing_ok=True)

@@ -11,11 +11,11 @@ from importlib.util import find_spec
 from pathlib import Path, PurePosixPath
 from typing import TYPE_CHECKING
 
+from quorate.analyses.suite.config import SUITE_FILENAME
+from quorate.analyses.suite.config_schema import PASSING_VERDICTS, PIN_KEYS
+from quorate.analyses.suite.shipped import shipped_suite_file
 from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model, split_spec
-from quorate_reports.commands.suite.config import SUITE_FILENAME
-from quorate_reports.commands.suite.config_schema import PASSING_VERDICTS, PIN_KEYS
-from quorate_reports.commands.suite.shipped import shipped_suite_file
 
 if TYPE_CHECKING:
     from quorate.language.model import Model

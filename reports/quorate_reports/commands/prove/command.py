@@ -10,14 +10,19 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import quorate
+from quorate.analyses.prove.defaults import free_parameters
+from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.data.errors import Exit, ParameterError, UsageError, did_you_mean
 from quorate.data.proof_results import ProofResult, SkippedProperty
+from quorate.data.quantities import parse_count, parse_seconds
 from quorate.data.results import CheckResult, FoundLemma
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
+from quorate.execution.trace_files.trace_model_lookup import trace_source
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_invariant, split_spec
+from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate.language.model import with_history
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
@@ -34,13 +39,9 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate_reports.cli.progress import StatusLine
-from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.prove.assumptions import skipped_property_lines
-from quorate_reports.commands.prove.defaults import free_parameters, prove_with_defaults
 from quorate_reports.commands.prove.lemmas import lemma_search_exit_code, lemma_search_to_data, write_lemma_search
 from quorate_reports.commands.prove.save_lemmas import save_lemmas, validate_save_path
 from quorate_reports.commands.prove.text import write_proof, write_proof_headline

@@ -7,13 +7,13 @@ from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.obligations import CompleteSearch, FailedObligation, Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.verdict import Proved
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import format_parameters, printable
-from quorate_reports.text.wording import pluralize
 
 
 def write_diagnosis(page: TextPage, result: ProofResult) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
+from quorate.data.nouns import pluralize
 from quorate.host.files import portable_path
 from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.commands.prove.text import write_proof_body, write_proof_headline
@@ -15,7 +16,7 @@ from quorate_reports.text.console import DIM, GOOD, WARN, TextPage
 from quorate_reports.text.result import write_saved_files
 from quorate_reports.text.trace import write_model_line
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_assumptions, format_duration, format_setup, pluralize
+from quorate_reports.text.wording import format_assumptions, format_duration, format_setup
 
 if TYPE_CHECKING:
     from quorate import LemmaSearch

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import (
     LemmasTimedOut,
@@ -44,7 +45,6 @@ from quorate_reports.text.wording import (
     format_assumptions,
     format_duration,
     format_setup,
-    pluralize,
     proof_label,
     proof_style,
     trace_headline,

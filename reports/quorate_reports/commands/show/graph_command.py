@@ -8,14 +8,15 @@ from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never, get_args
 from quorate.analyses.show.results import StateGraph
 from quorate.analyses.show.state_graph import DEFAULT_MAX_STATES, state_graph
 from quorate.data.errors import UsageError
+from quorate.data.nouns import pluralize
+from quorate.data.quantities import parse_count
+from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_model import model_for_trace
+from quorate.language.loading.fault_budgets import load_with_faults
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.types import NetworkType
 from quorate.search.interpreted_search import TooManyStatesError
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.cli.options import shell_command
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.cli.quantities import parse_count
 from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.show.options import ShowOptions, resolve_format, write_output_file
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
@@ -24,7 +25,6 @@ from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_d
 from quorate_reports.diagrams.state_graph.json import graph_to_graphml, graph_to_json
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.data.trace import Trace

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Trace
+from quorate.execution.trace_files.load_trace import read_trace
 from quorate.host import shell
 from quorate.language.loading.finder import resolve_model_file, split_spec
-from quorate_reports.cli.git_revisions import open_model
-from quorate_reports.cli.load_trace import read_trace
+from quorate.language.loading.git_revisions import open_model
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder
 from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.values import printable

@@ -10,9 +10,12 @@ from typing import Any
 
 from quorate.data.trace import Trace
 from quorate.execution.rerun_outcome import Undecided
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.replay import TraceReplay, replay_saved_trace
+from quorate.execution.trace_files.trace_file import trace_to_data
+from quorate.execution.trace_files.trace_model_lookup import resolve_trace_model
 from quorate.host import shell
-from quorate_reports.cli.faults import FaultBudgets
-from quorate_reports.cli.load_trace import read_trace
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate_reports.cli.options import (
     MODEL_HELP,
     TextOrJson,
@@ -22,12 +25,9 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.rerun import TraceReplay, replay_saved_trace
-from quorate_reports.cli.trace_model_lookup import resolve_trace_model
 from quorate_reports.commands.show.options import ShowOptions
 from quorate_reports.commands.show.rerun_json import replay_to_data
 from quorate_reports.commands.show.trace_command import show_trace
-from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.console import TextPage
 
 

@@ -9,8 +9,8 @@ from typing import TypeVar
 from quorate.data.errors import UsageError
 from quorate.host.input import is_piped, read_input_bytes
 from quorate.host.user_files import write_user_file
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import split_spec
-from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import OUTPUT, argument, faults_option, int_range, option, parameters_option
 from quorate_reports.text.console import OutputError
 

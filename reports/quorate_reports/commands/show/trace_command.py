@@ -11,24 +11,24 @@ from quorate.data.errors import QuorateError, UsageError
 from quorate.data.trace import Trace
 from quorate.execution.explain_step import Attempt, why
 from quorate.execution.rerun_outcome import Still
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.replay import TraceReplay, replay_saved_trace
+from quorate.execution.trace_files.trace_file import trace_to_data
+from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
 from quorate.execution.trace_model import model_for_trace
 from quorate.extension_table import load_hook
 from quorate.host import shell
 from quorate.host.input import is_piped
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import resolve_model_file
-from quorate_reports.cli.faults import FaultBudgets
-from quorate_reports.cli.git_revisions import open_model
-from quorate_reports.cli.load_trace import read_trace
+from quorate.language.loading.git_revisions import open_model
 from quorate_reports.cli.options import shell_command
-from quorate_reports.cli.rerun import TraceReplay, replay_saved_trace
-from quorate_reports.cli.trace_model_lookup import is_shipped_model, resolve_trace_model
 from quorate_reports.commands.show.latest_trace import find_latest_trace, find_latest_trace_of
 from quorate_reports.commands.show.options import ShowOptions, is_trace_file, resolve_format, write_output_file
 from quorate_reports.commands.show.view_options import build_view
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.text import write_sequence_report
 from quorate_reports.extension_table import EXPORT_SQL
-from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.trace import write_trace_report
 from quorate_reports.text.values import printable

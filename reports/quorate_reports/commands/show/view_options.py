@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.trace import Data, Fault, Trace
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
-from quorate_reports.cli.trace_model_lookup import resolve_trace_model
+from quorate.execution.trace_files.trace_model_lookup import resolve_trace_model
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate_reports.text.view import StateView, elapsed_ticks
 
 if TYPE_CHECKING:

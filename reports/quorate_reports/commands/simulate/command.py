@@ -11,11 +11,14 @@ from pathlib import Path
 
 import quorate
 from quorate.data.errors import Exit, UsageError
+from quorate.data.quantities import parse_count, parse_seconds
 from quorate.data.reasons.advice import SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Vacuous, Violated
+from quorate.execution.trace_files.trace_model_lookup import trace_source
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.loading.property_selection import with_selected_lemmas
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
@@ -34,11 +37,8 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.progress import ProgressLine
-from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.check.next_commands import suggest_explore, suggest_show
 from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.text.console import BAD, TextPage

@@ -1,4 +1,1 @@
-"""The `test` command and its pytest plugin: run suites of checks and compare them with a baseline.
-
-Start with `command`. `config` reads suites, `scheduler` and `runner` execute them, and `answer` judges the outcomes.
-"""
+"""The `test` command, its reports and its pytest plugin. Start with `command`."""

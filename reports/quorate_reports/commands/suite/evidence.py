@@ -6,19 +6,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.config_schema import SAMPLED
+from quorate.analyses.suite.model_facts import ModelFacts
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
-from quorate.data.nouns import plural_node_noun
+from quorate.data.nouns import plural_node_noun, pluralize
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
-from quorate_reports.commands.suite.config import SuiteEntry
-from quorate_reports.commands.suite.config_schema import SAMPLED
-from quorate_reports.commands.suite.model_facts import ModelFacts
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_parameters
-from quorate_reports.text.wording import format_assumptions, pluralize
+from quorate_reports.text.wording import format_assumptions
 
 
 class Strength(IntEnum):
@@ -35,7 +35,7 @@ class Strength(IntEnum):
 class CheckedProperty:
     """The `result` on one property in the `outcome` of one check."""
 
-    outcome: EntryOutcome
+    outcome: CheckOutcome
     result: PropertyResult
 
     @property
@@ -78,8 +78,8 @@ class PropertyEvidence:
         return self.findings[0].model
 
     @property
-    def entry(self) -> SuiteEntry:
-        return self.findings[0].outcome.entry
+    def check(self) -> SuiteCheck:
+        return self.findings[0].outcome.check
 
     @property
     def strength(self) -> Strength:
@@ -102,7 +102,9 @@ class PropertyEvidence:
         if self.strength is Strength.VIOLATED:
             return []
         strengths = sorted({fair.strength for finding in self.findings for fair in finding.result.fairness})
-        return list(dict.fromkeys([*(f"{strength} fairness" for strength in strengths), *self.entry.notes.assumptions]))
+        return list(
+            dict.fromkeys([*(f"{strength} fairness" for strength in strengths), *self.check.origin.notes.assumptions])
+        )
 
     def describe(self) -> str:
         """Return the strongest verdict with its scope: `proved for any size; searched on 2 to 4 servers`."""
@@ -131,7 +133,7 @@ class PropertyEvidence:
     def _is_lost(self) -> bool:
         """True if a proof of this property failed, or covers fewer parameters than its check requires."""
         for finding in (finding for finding in self.findings if finding.outcome.is_lost_proof):
-            required = {name for name, value in finding.outcome.entry.parameters.items() if value == "any"}
+            required = {name for name, value in finding.outcome.check.parameters.items() if value == "any"}
             if finding.strength is not Strength.PROVED or not required.issubset(finding.scope.names):
                 return True
         return False
@@ -141,7 +143,7 @@ class PropertyEvidence:
         """The number of searches that stopped before they decided the property, although they should have finished."""
         return len(
             {
-                finding.outcome.entry.name
+                finding.outcome.check.name
                 for finding in self.findings
                 if isinstance(finding.result.verdict, Inconclusive)
                 and finding.outcome.problems

@@ -6,19 +6,19 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
+from quorate.analyses.suite.checks import ReplayCheck
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import QuorateError, Span, join_names
+from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings, stale_message
-from quorate_reports.commands.suite.runner import expand_parameters
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.formats.github import annotation, definition_spans, suspend_workflow_commands
 from quorate_reports.formats.markdown import code_span, escape_markdown
-from quorate_reports.text.wording import pluralize, trace_headline
+from quorate_reports.text.wording import trace_headline
 
 MAX_SUMMARY_BYTES = 500_000
 """Half of GitHub's limit for a job summary, which leaves room for receipts."""
@@ -49,19 +49,19 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
     for outcome in report.failures:
         trace = outcome.counterexample
         headline = [trace_headline(trace)] if trace is not None and outcome.is_unexpected_violation else []
-        lines = [*headline, *list_findings(outcome), outcome.error, f"reproduce: {outcome.entry.command}"]
-        title = f"{_failure_kind(outcome)}: {outcome.entry.name}"
+        lines = [*headline, *list_findings(outcome), outcome.error, f"reproduce: {outcome.check.command}"]
+        title = f"{_failure_kind(outcome)}: {outcome.check.name}"
         yield annotation("error", "\n".join(filter(None, lines)), title=title, span=_locate(outcome))
-    for change in report.changes:
+    for change in report.result.changes:
         title = f"Behavior changed: {change.title}"
         yield annotation("error", "\n".join(change.lines), title=title, span=_locate(change.checks[0]))
-    for name in report.stale:
+    for name in report.result.stale:
         yield annotation("error", stale_message(name), title=name)
-    expected = [outcome.entry for outcome in report.outcomes if outcome.is_expected_violation]
-    if known := [entry.name for entry in expected if entry.is_known_violation]:
+    expected = [outcome.check for outcome in report.outcomes if outcome.is_expected_violation]
+    if known := [check.name for check in expected if check.is_known_violation]:
         message = f"These checks find a known violation: {join_names(known)}"
         yield annotation("notice", message, title=pluralize(len(known), "known violation"))
-    if caught := [entry.model for entry in expected if entry.is_broken_variant]:
+    if caught := [check.model for check in expected if check.is_broken_variant]:
         message = f"These models fail as the suite expects: {join_names(list(dict.fromkeys(caught)))}"
         yield annotation("notice", message, title=pluralize(len(caught), "expected violation"))
 
@@ -82,17 +82,17 @@ def _diagram_sections(report: SuiteReport) -> Iterator[str]:
     for outcome in report.failures:
         if outcome.counterexample is not None:
             yield _diagram_section(_failure_kind(outcome), outcome, outcome.counterexample)
-    for change in report.changes:
+    for change in report.result.changes:
         for heading, trace in change.executions:
-            yield f"\n**{heading}** ({code_span(change.checks[0].entry.name)})\n\n{_mermaid(trace)}"
+            yield f"\n**{heading}** ({code_span(change.checks[0].check.name)})\n\n{_mermaid(trace)}"
     for outcome in report.outcomes:
         if outcome.is_expected_violation and outcome.counterexample is not None:
-            kind = "Known violation" if outcome.entry.is_known_violation else "Expected violation"
+            kind = "Known violation" if outcome.check.is_known_violation else "Expected violation"
             yield _diagram_section(kind, outcome, outcome.counterexample)
 
 
-def _diagram_section(kind: str, outcome: EntryOutcome, trace: Trace) -> str:
-    heading = f"\n**{kind}: {code_span(outcome.entry.name)}**: {escape_markdown(trace_headline(trace))}\n\n"
+def _diagram_section(kind: str, outcome: CheckOutcome, trace: Trace) -> str:
+    heading = f"\n**{kind}: {code_span(outcome.check.name)}**: {escape_markdown(trace_headline(trace))}\n\n"
     if outcome.is_expected_violation:
         return f"{heading}<details><summary>Diagram</summary>\n\n{_mermaid(trace)}\n</details>\n"
     return heading + _mermaid(trace)
@@ -102,23 +102,22 @@ def _mermaid(trace: Trace) -> str:
     return f"```mermaid\n{sequence_to_mermaid(build_diagram(trace)).rstrip()}\n```\n"
 
 
-def _failure_kind(outcome: EntryOutcome) -> str:
+def _failure_kind(outcome: CheckOutcome) -> str:
     if outcome.is_unexpected_violation:
         return "Unexpected violation"
     return "Lost proof" if outcome.is_lost_proof else "Unexpected result"
 
 
-def _locate(outcome: EntryOutcome) -> Span | None:
+def _locate(outcome: CheckOutcome) -> Span | None:
     """Return the location of the failing code, or else of the violated property, or else of the model."""
-    entry = outcome.entry
+    check = outcome.check
     trace = outcome.counterexample
     if trace is not None and trace.fault is not None and trace.fault.span is not None:
         return trace.fault.span
-    if entry.engine == "replay":
+    if isinstance(check, ReplayCheck):
         return None
     try:
-        model = load_with_faults(entry.spec, entry.faults)
-        spans = definition_spans(model(**expand_parameters(entry, model)[1][0]))
+        spans = definition_spans(check.load_instance())
     except QuorateError:
         return None
     name = "" if trace is None else (trace.property or "").partition("(")[0]

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 
 from markupsafe import Markup
 
+from quorate.analyses.suite.behavior import BehaviorChange
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.trace import Trace
-from quorate_reports.commands.suite.behavior import BehaviorChange
 from quorate_reports.commands.suite.lost_proof import obligation_traces
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.html.jinja_env import embedded_json, render_page
@@ -19,7 +19,7 @@ from quorate_reports.html.traces import TraceView, build_trace_views
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, format_duration
+from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, first_paragraph, format_duration
 
 REPORT_FILENAME = "test-report.html"
 
@@ -88,21 +88,21 @@ def render_suite_page(report: SuiteReport) -> str:
     # Names are unique only within a suite, and a run can have several.
     anchors = {id(outcome): f"check-{number}" for number, outcome in enumerate(report.outcomes, start=1)}
     failures = _failure_sections(report, anchors)
-    changes = [_change_section(change, anchors[id(change.checks[0])]) for change in report.changes]
+    changes = [_change_section(change, anchors[id(change.checks[0])]) for change in report.result.changes]
     expected = [outcome for outcome in report.outcomes if outcome.is_expected_violation]
-    known = [_violation_section(item, anchors[id(item)]) for item in expected if item.entry.is_known_violation]
-    variants = [_violation_section(item, anchors[id(item)]) for item in expected if item.entry.is_broken_variant]
+    known = [_violation_section(item, anchors[id(item)]) for item in expected if item.check.is_known_violation]
+    variants = [_violation_section(item, anchors[id(item)]) for item in expected if item.check.is_broken_variant]
     linked = {section.anchor for section in failures} | {section.anchor for section in (*known, *variants)}
     links = {key: anchor for key, anchor in anchors.items() if anchor in linked}
-    for change, section in zip(report.changes, changes, strict=True):
+    for change, section in zip(report.result.changes, changes, strict=True):
         links |= {id(check): section.anchor for check in change.checks}
     return render_page(
         "suite.html",
         script="report.js",
-        title=printable(f"{report.suite}: {report.answer.headline}"),
-        suite=printable(report.suite),
-        headline=printable(report.answer.headline),
-        style_of_answer=report.answer.style,
+        title=printable(f"{report.result.name}: {report.headline}"),
+        suite=printable(report.result.name),
+        headline=printable(report.headline),
+        style_of_answer=report.style,
         totals=count_checks(report),
         summary=report.summary,
         notes=[printable(note) for note in report.notes],
@@ -128,11 +128,11 @@ def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[Fail
         trace = next(iter(obligation_traces(outcome)), outcome.counterexample)
         section = FailureSection(
             anchor=anchors[id(outcome)],
-            name=printable(outcome.entry.name),
+            name=printable(outcome.check.name),
             lines=_printable_lines(list_findings(outcome)),
             error="\n".join(_printable_lines((outcome.error or "").splitlines())),
             check_to_add="\n".join(_printable_lines((outcome.check_to_add or "").splitlines())),
-            command=printable(outcome.entry.command),
+            command=printable(outcome.check.command),
             viewer=viewer,
             figure=None if trace is None or viewer is not None else _figure(trace),
         )
@@ -151,12 +151,12 @@ def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
     )
 
 
-def _violation_section(outcome: EntryOutcome, anchor: str) -> ViolationSection:
+def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
     assert outcome.counterexample is not None
-    entry = outcome.entry
-    name = entry.name if entry.is_known_violation else entry.model
-    bug = "" if outcome.model is None or entry.is_known_violation else outcome.model.doc
-    return ViolationSection(anchor, printable(name), bug, printable(entry.command), _figure(outcome.counterexample))
+    check = outcome.check
+    name = check.name if check.is_known_violation else check.model
+    bug = "" if outcome.model is None or check.is_known_violation else first_paragraph(outcome.model.doc)
+    return ViolationSection(anchor, printable(name), bug, printable(check.command), _figure(outcome.counterexample))
 
 
 def _figure(trace: Trace) -> TraceFigure:
@@ -164,14 +164,14 @@ def _figure(trace: Trace) -> TraceFigure:
     return TraceFigure(diagram.headline, diagram.doc, diagram.reasons, diagram.is_false, diagram_to_inline_svg(diagram))
 
 
-def _check_row(outcome: EntryOutcome, anchor: str) -> CheckRow:
+def _check_row(outcome: CheckOutcome, anchor: str) -> CheckRow:
     if outcome.is_as_expected:
         style = GOOD
     else:
         style = BAD if outcome.is_unexpected_violation or outcome.error else WARN
     states = "" if outcome.counts is None else f"{outcome.counts.distinct:,}"
     time = format_duration(outcome.seconds) if outcome.has_run else ""
-    return CheckRow(printable(outcome.entry.name), anchor, style, outcome.label, states, time)
+    return CheckRow(printable(outcome.check.name), anchor, style, outcome.label, states, time)
 
 
 def _printable_lines(lines: Sequence[str]) -> tuple[str, ...]:

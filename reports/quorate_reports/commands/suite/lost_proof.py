@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proved
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, explain_obligation, obligation_headline
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.text.step_labels import with_step_labels
 
 MAX_OBLIGATIONS = 4
 
 
-def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
+def explain_lost_proof(outcome: CheckOutcome) -> list[str]:
     """Return the lines that explain a lost proof in every report format, the most important first."""
     assert outcome.proof is not None
     result = with_step_labels(outcome.proof, outcome.proof.step_labels)
@@ -41,7 +41,7 @@ def explain_lost_proof(outcome: EntryOutcome) -> list[str]:
     return lines
 
 
-def obligation_traces(outcome: EntryOutcome) -> list[Trace]:
+def obligation_traces(outcome: CheckOutcome) -> list[Trace]:
     """Return the counterexamples to the obligations that cause a lost proof, or none for any other outcome."""
     obligations = outcome.proof.diagnosis.obligations if outcome.proof is not None and outcome.is_lost_proof else ()
     return [obligation.trace for obligation in obligations[:MAX_OBLIGATIONS] if obligation.trace is not None]

@@ -2,23 +2,60 @@
 
 from __future__ import annotations
 
+import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.run import SuiteObserver
+from quorate.data.nouns import pluralize
 from quorate.data.results import Progress
-from quorate_reports.commands.suite.outcome import EntryOutcome
+from quorate_reports.cli.progress import StatusLine
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_duration, format_rate, pluralize
+from quorate_reports.text.wording import format_duration, format_rate
 
-MAX_FAILED_ROWS, MAX_PASSED_ROWS = 8, 4
+MAX_FAILED_ROWS = 8
+MAX_PASSED_ROWS = 4
 REFRESHES_PER_SECOND = 5
 MAX_SILENT_SECONDS = 30.0
+
+
+class SuiteProgress(SuiteObserver):
+    """The progress of a run on `page`: the table of checks, and then the status of the hunt."""
+
+    table: SuiteProgressTable
+
+    def __init__(self, page: TextPage, *, verbose: bool) -> None:
+        self.page = page
+        self.verbose = verbose
+        self.status: StatusLine | None = None
+
+    def on_start(self, checks: Sequence[SuiteCheck]) -> None:
+        self.table = SuiteProgressTable(self.page, len(checks), verbose=self.verbose)
+
+    def on_progress(self, name: str, progress: Progress | None) -> None:
+        self.table.on_progress(name, progress)
+
+    def on_finished(self, outcome: CheckOutcome) -> None:
+        self.table.on_finished(outcome)
+
+    def on_checks_done(self) -> None:
+        self.table.clear()
+
+    def on_hunt(self, activity: str) -> None:
+        self.status = self.status or StatusLine(sys.stderr, width=self.page.width)
+        self.status.show(f"hunting for a bug: {activity}")
+
+    def close(self) -> None:
+        if self.status is not None:
+            self.status.clear()
 
 
 class SuiteProgressTable:
@@ -36,8 +73,8 @@ class SuiteProgressTable:
         self.start_time = clock()
         self.last_line_time = self.start_time
         self.running: dict[str, tuple[float, Progress | None]] = {}
-        self.passed: list[EntryOutcome] = []
-        self.failed: list[EntryOutcome] = []
+        self.passed: list[CheckOutcome] = []
+        self.failed: list[CheckOutcome] = []
         self.live: Live | None = None
         console = Console(file=page.stream, width=page.width, highlight=False, markup=False, emoji=False)  # type: ignore[arg-type]
         # With FORCE_COLOR set, Rich would treat a log file as a terminal.
@@ -57,15 +94,15 @@ class SuiteProgressTable:
         start, _ = self.running.get(name, (self.clock(), None))
         self.running[name] = (start, progress)
 
-    def on_finished(self, outcome: EntryOutcome) -> None:
+    def on_finished(self, outcome: CheckOutcome) -> None:
         """Record a check's outcome, and print it if there is no live display."""
-        self.running.pop(outcome.entry.name, None)
+        self.running.pop(outcome.check.name, None)
         (self.passed if outcome.is_as_expected else self.failed).append(outcome)
         is_due = self.clock() - self.last_line_time > MAX_SILENT_SECONDS
         if self.live is None and (self.verbose or outcome.problems or is_due):
             self.last_line_time = self.clock()
             mark = "✓" if outcome.is_as_expected else "✗"
-            summary = f"{mark} {outcome.entry.name} ({outcome.label}, {format_duration(outcome.seconds)})"
+            summary = f"{mark} {outcome.check.name} ({outcome.label}, {format_duration(outcome.seconds)})"
             self.page.line(f"{self._heading()}: {printable(summary)}", wraps=False)
 
     def clear(self) -> None:
@@ -97,7 +134,7 @@ class SuiteProgressTable:
         return table
 
     @staticmethod
-    def _add_finished_row(table: Table, outcome: EntryOutcome, mark: str, style: str) -> None:
+    def _add_finished_row(table: Table, outcome: CheckOutcome, mark: str, style: str) -> None:
         counts = outcome.counts
         table.add_row(
             Text(mark, style),
@@ -106,7 +143,7 @@ class SuiteProgressTable:
             "",
             "" if counts is None else f"{counts.depth:,}",
             Text(outcome.label),
-            Text(printable(outcome.entry.name)),
+            Text(printable(outcome.check.name)),
         )
 
     @staticmethod

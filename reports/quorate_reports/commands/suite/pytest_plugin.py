@@ -15,7 +15,8 @@ import pytest
 from quorate_reports.extension_table import EXTENSIONS_DIR, PYTEST_PLUGINS
 
 if TYPE_CHECKING:
-    from quorate_reports.commands.suite.config import SuiteEntry
+    from quorate.analyses.suite.checks import SuiteCheck
+    from quorate.analyses.suite.config import Suite
     from quorate_reports.commands.suite.legacy_fixture import LegacyFixture
 
 SUITE_FILENAME = "quorate.toml"
@@ -56,49 +57,38 @@ class SuiteFile(pytest.File):
 
     def collect(self) -> Iterator[pytest.Item]:
         """Yield one item per check, with parameter sweeps expanded."""
+        from quorate.analyses.suite.run import load_suites
         from quorate.data.errors import QuorateError
-        from quorate_reports.commands.suite.config import read_suite
-        from quorate_reports.commands.suite.runner import expand_sweeps
 
         try:
-            entries = expand_sweeps(read_suite(self.path).entries)
+            [suite] = load_suites([self.path])
         except QuorateError as error:
             raise self.CollectError(error.message) from None
-        if not entries:
-            raise self.CollectError("nothing was checked: the suite has no checks")
-        for entry in entries:
-            yield SuiteItem.from_parent(self, name=entry.name, entry=entry)
+        for check in suite.checks:
+            yield SuiteItem.from_parent(self, name=check.name, suite=suite, check=check)
 
 
 class SuiteItem(pytest.Item):
     """The pytest item for one check of a suite."""
 
-    def __init__(self, *, entry: SuiteEntry, **kwargs: Any) -> None:
+    def __init__(self, *, suite: Suite, check: SuiteCheck, **kwargs: Any) -> None:
         super().__init__(**kwargs)
-        self.entry = entry
+        self.suite = suite
+        self.check = check
         self.add_marker("quorate")
-        if entry.size == "big":
+        if check.is_big:
             self.add_marker("quorate_big")
 
     def setup(self) -> None:
-        if self.entry.size == "big" and not self.config.getoption("--quorate-big"):
+        if self.check.is_big and not self.config.getoption("--quorate-big"):
             pytest.skip("big check; run it with --quorate-big")
 
     def runtest(self) -> None:
         """Run the check and compare its result with the expectation and the baseline."""
-        from quorate.host.interrupt import DeferredInterrupt
-        from quorate_reports.commands.suite.baseline import read_baseline, with_differences
-        from quorate_reports.commands.suite.config import Suite
+        from quorate.analyses.suite.run import run_single_check
         from quorate_reports.commands.suite.report import list_findings
-        from quorate_reports.commands.suite.runner import run_entry
 
-        with DeferredInterrupt() as interrupted:
-            outcome = run_entry(self.entry, interrupted)
-        if interrupted():
-            # The search absorbed the Ctrl-C, so pass it on to pytest.
-            raise KeyboardInterrupt
-        recorded = read_baseline(Suite(self.path, ()).lock).get(self.entry.name)
-        outcome = with_differences(outcome, recorded)
+        outcome = run_single_check(self.suite, self.check)
         if outcome.is_as_expected:
             return
         lines = [*list_findings(outcome), *([outcome.error] if outcome.error else [])]
@@ -106,7 +96,7 @@ class SuiteItem(pytest.Item):
             from quorate_reports.text.trace import trace_to_text
 
             lines += ["", trace_to_text(outcome.counterexample)]
-        raise UnexpectedCheckResult("\n".join([*lines, f"reproduce: {self.entry.command}"]))
+        raise UnexpectedCheckResult("\n".join([*lines, f"reproduce: {self.check.command}"]))
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         """Show an unexpected result as its message alone, without a traceback."""
@@ -115,4 +105,4 @@ class SuiteItem(pytest.Item):
         return super().repr_failure(excinfo, style)
 
     def reportinfo(self) -> tuple[Path, int | None, str]:
-        return self.path, None, self.entry.name
+        return self.path, None, self.check.name

@@ -3,80 +3,87 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 from xml.sax.saxutils import escape, quoteattr
 
-from quorate.data.errors import Exit
-from quorate.data.reasons.advice import StaleBaselineEntry, describe_note
+from quorate.analyses.suite.baseline import COUNT_FIELDS
+from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
+from quorate.analyses.suite.result import SuiteResult
+from quorate.analyses.suite.vacuity import VacuousInvariant
+from quorate.data.nouns import pluralize
+from quorate.data.reasons.advice import BigChecksSkipped, StaleBaselineEntry, describe_note
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
-from quorate_reports.commands.suite.answer import SuiteAnswer
-from quorate_reports.commands.suite.baseline import COUNT_FIELDS
-from quorate_reports.commands.suite.behavior import BehaviorChange
+from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
-from quorate_reports.commands.suite.outcome import EntryOutcome, outcome_exit_code
-from quorate_reports.commands.suite.summary import RunSummary
-from quorate_reports.commands.suite.vacuity import VacuousInvariant
+from quorate_reports.commands.suite.summary import RunSummary, summarize
 from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
-from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_duration, pluralize
+from quorate_reports.text.wording import format_duration
 
 
 @dataclass(frozen=True)
 class SuiteReport:
-    """The result of a run.
+    """The `result` of a run with the command that reproduces it, and the parts that all formats share."""
 
-    `stale` names checks found only in the baseline, `new` those missing from it, and `left_out` counts skipped big
-    checks. `changes` describes the differences from the baseline, and `notes` has advice for the user.
-    `vacuous` lists the invariants that cannot fail in their suite, and is None if the run did not look for them.
-    """
-
-    suite: str
-    answer: SuiteAnswer
-    stale: tuple[str, ...]
-    new: tuple[str, ...]
-    left_out: int
-    seconds: float
+    result: SuiteResult
     reproduce: str
-    summary: RunSummary
-    vacuous: tuple[VacuousInvariant, ...] | None
-    changes: tuple[BehaviorChange, ...]
-    notes: tuple[str, ...]
 
     @property
-    def outcomes(self) -> tuple[EntryOutcome, ...]:
-        return self.answer.outcomes
+    def outcomes(self) -> tuple[CheckOutcome, ...]:
+        return self.result.outcomes
 
     @property
-    def exit_code(self) -> Exit:
-        return self.answer.exit_code
+    def headline(self) -> str:
+        return format_suite_headline(self.result)
 
     @property
-    def failures(self) -> list[EntryOutcome]:
+    def style(self) -> str:
+        return headline_style(self.result)
+
+    @cached_property
+    def summary(self) -> RunSummary:
+        return summarize(self.result.suites, self.outcomes, self.result.vacuous or ())
+
+    @property
+    def notes(self) -> list[str]:
+        result = self.result
+        notes = list(result.notes)
+        if result.left_out:
+            notes.append(describe_note(BigChecksSkipped(result.left_out)))
+        if result.is_partial:
+            selected = sum(outcome.check_to_add is None for outcome in self.outcomes)
+            total = sum(len(suite.checks) for suite in result.suites)
+            notes.append(f"the answer covers only the {selected} of {total} checks that --only selects")
+        return notes
+
+    @property
+    def failures(self) -> list[CheckOutcome]:
         """The finished checks with an unexpected result, in order of importance."""
         return sorted((item for item in self.outcomes if item.problems and item.has_run), key=_failure_sort_key)
 
     @property
-    def featured_failures(self) -> list[EntryOutcome]:
+    def featured_failures(self) -> list[CheckOutcome]:
         """The most important failure with a trace in each model. Reports show these traces in full."""
-        by_model: dict[str, EntryOutcome] = {}
+        by_model: dict[str, CheckOutcome] = {}
         for outcome in self.failures:
             if outcome.counterexample is not None:
-                by_model.setdefault(outcome.entry.spec, outcome)
+                by_model.setdefault(outcome.check.spec, outcome)
         return list(by_model.values())
 
 
-def _failure_sort_key(outcome: EntryOutcome) -> tuple[int, int]:
+def _failure_sort_key(outcome: CheckOutcome) -> tuple[int, int]:
     """Order failures: violations of highlighted properties, other violations, and then other problems."""
     trace = outcome.counterexample
     if trace is None:
         return 2, 0
-    return (0 if trace.property in outcome.entry.highlight else 1), len(trace)
+    return (0 if trace.property in outcome.check.origin.highlight else 1), len(trace)
 
 
-def list_findings(outcome: EntryOutcome, *, with_differences: bool = True) -> tuple[str, ...]:
+def list_findings(outcome: CheckOutcome, *, with_differences: bool = True) -> tuple[str, ...]:
     """Return a check's unmet expectations, plus its baseline differences unless it has an unexpected counterexample."""
     if outcome.is_lost_proof:
         return tuple(explain_lost_proof(outcome))
@@ -88,15 +95,17 @@ def list_findings(outcome: EntryOutcome, *, with_differences: bool = True) -> tu
 
 def report_to_data(report: SuiteReport) -> dict[str, Any]:
     return {
-        "suite": report.suite,
-        "exit_code": int(report.exit_code),
-        "answer": report.answer.kind.value,
-        "seconds": report.seconds,
+        "suite": report.result.name,
+        "exit_code": int(report.result.exit_code),
+        "answer": report.result.answer.value,
+        "seconds": report.result.seconds,
         "checks": [_outcome_to_data(outcome) for outcome in report.outcomes],
-        "stale": list(report.stale),
-        "new": list(report.new),
-        "left_out": report.left_out,
-        "cannot_fail": None if report.vacuous is None else [_vacuous_to_data(item) for item in report.vacuous],
+        "stale": list(report.result.stale),
+        "new": list(report.result.new),
+        "left_out": report.result.left_out,
+        "cannot_fail": None
+        if report.result.vacuous is None
+        else [_vacuous_to_data(item) for item in report.result.vacuous],
         "reproduce": report.reproduce,
     }
 
@@ -105,17 +114,17 @@ def _vacuous_to_data(item: VacuousInvariant) -> dict[str, Any]:
     return {"suite": item.suite.name, "model": item.model, "property": item.name, "unless": dict(item.unless)}
 
 
-def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
+def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
     counts, walks, trace = outcome.counts, outcome.walks, outcome.counterexample
     violated = None if counts is None else counts.property
     if walks is not None and trace is not None:
         violated = trace.property or trace.kind
     return {
-        "name": outcome.entry.name,
-        "model": outcome.entry.model,
-        "parameters": dict(outcome.entry.parameters),
-        "expected": outcome.entry.verdict,
-        "known_violation": outcome.entry.is_known_violation,
+        "name": outcome.check.name,
+        "model": outcome.check.model,
+        "parameters": dict(outcome.check.parameters),
+        "expected": outcome.check.verdict,
+        "known_violation": outcome.check.is_known_violation,
         "verdict": outcome.verdict,
         "property": violated,
         "exit_code": int(outcome_exit_code(outcome)),
@@ -133,20 +142,20 @@ def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
 
 
 def format_junit(report: SuiteReport) -> str:
-    failures = sum(not outcome.is_as_expected for outcome in report.outcomes) + len(report.stale)
-    tests = len(report.outcomes) + len(report.stale)
-    totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.seconds:.3f}"'
+    failures = sum(not outcome.is_as_expected for outcome in report.outcomes) + len(report.result.stale)
+    tests = len(report.outcomes) + len(report.result.stale)
+    totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.result.seconds:.3f}"'
     lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
-    lines.append(f"  <testsuite name={_xml_attr(report.suite)} {totals}>")
+    lines.append(f"  <testsuite name={_xml_attr(report.result.name)} {totals}>")
     for outcome in report.outcomes:
-        case = f"classname={_xml_attr(_junit_classname(outcome.entry.model))} name={_xml_attr(outcome.entry.name)}"
+        case = f"classname={_xml_attr(_junit_classname(outcome.check.model))} name={_xml_attr(outcome.check.name)}"
         lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
         if not outcome.is_as_expected:
             details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
             message = _xml_attr(list_findings(outcome)[0])
             lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
         lines.append("    </testcase>")
-    for name in report.stale:
+    for name in report.result.stale:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(name)}>')
         lines.append(f"      <failure message={_xml_attr(stale_message(name))}/>")
         lines.append("    </testcase>")
@@ -178,7 +187,7 @@ def format_markdown(report: SuiteReport) -> str:
     rows = [
         (
             "✓" if outcome.is_as_expected else "✗",
-            code_cell(outcome.entry.name),
+            code_cell(outcome.check.name),
             outcome.label,
             "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
             format_duration(outcome.seconds),
@@ -186,12 +195,14 @@ def format_markdown(report: SuiteReport) -> str:
         )
         for outcome in ordered
     ]
-    rows += [("✗", code_cell(name), "stale", "", "", escape_markdown(stale_message(name))) for name in report.stale]
-    lines = [f"**{escape_markdown(report.answer.headline)}** ({count_checks(report)})", ""]
+    rows += [
+        ("✗", code_cell(name), "stale", "", "", escape_markdown(stale_message(name))) for name in report.result.stale
+    ]
+    lines = [f"**{escape_markdown(report.headline)}** ({count_checks(report)})", ""]
     for row in report.summary.rows:
         assumptions = f" ({row.assumptions})" if row.assumptions else ""
         lines.append(f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}")
-    changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.changes]
+    changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.result.changes]
     lines += [f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes)]
     lines.append("")
     lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
@@ -213,8 +224,8 @@ def count_checks(report: SuiteReport) -> str:
         parts.append(f"{sampled} only sampled")
     if skipped := sum(outcome.is_skipped for outcome in report.outcomes):
         parts.append(f"{pluralize(skipped, 'proof')} skipped")
-    if report.stale:
-        parts.append(f"{pluralize(len(report.stale), 'stale check')} in the baseline")
-    if report.left_out:
-        parts.append(f"{pluralize(report.left_out, 'big check')} skipped")
-    return "; ".join([*parts, format_duration(report.seconds)])
+    if report.result.stale:
+        parts.append(f"{pluralize(len(report.result.stale), 'stale check')} in the baseline")
+    if report.result.left_out:
+        parts.append(f"{pluralize(report.result.left_out, 'big check')} skipped")
+    return "; ".join([*parts, format_duration(report.result.seconds)])

@@ -7,16 +7,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.analyses.suite.checks import PropertyCheck
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.model_facts import ModelFacts
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.vacuity import VacuousInvariant
+from quorate.data.nouns import pluralize
 from quorate.data.trace import violation_name
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
-from quorate_reports.commands.suite.config import Suite
 from quorate_reports.commands.suite.evidence import CheckedProperty, PropertyEvidence, Strength
-from quorate_reports.commands.suite.model_facts import ModelFacts
-from quorate_reports.commands.suite.outcome import EntryOutcome
-from quorate_reports.commands.suite.vacuity import VacuousInvariant
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 
 @dataclass(frozen=True)
@@ -38,20 +39,20 @@ class RunSummary:
 
 
 def summarize(
-    suites: Sequence[Suite], outcomes: Sequence[EntryOutcome], vacuous: Sequence[VacuousInvariant] = ()
+    suites: Sequence[Suite], outcomes: Sequence[CheckOutcome], vacuous: Sequence[VacuousInvariant] = ()
 ) -> RunSummary:
     """Summarize a run. Verdicts and scopes come from the results alone; a suite's notes only add to them."""
     rows: list[SummaryRow] = []
     remarks = []
     for suite in suites:
         # Shipped protocols can share a suite file, so its path does not identify a suite.
-        names = {entry.name for entry in suite.entries}
+        names = {check.name for check in suite.checks}
         own = [
             outcome
             for outcome in outcomes
-            if outcome.entry.suite == suite.path and (outcome.entry.name in names or outcome.check_to_add)
+            if outcome.check.origin.suite == suite.path and (outcome.check.name in names or outcome.check_to_add)
         ]
-        correct = [outcome for outcome in own if outcome.entry.verdict != "violated"]
+        correct = [outcome for outcome in own if outcome.check.verdict != "violated"]
         rows += _rows(_collect_evidence(correct))
         where = f" in {suite.name}" if len(suites) > 1 else ""
         if invariants := [_describe_vacuous(item) for item in vacuous if item.suite is suite]:
@@ -63,7 +64,7 @@ def summarize(
     return RunSummary(tuple(rows), tuple(map(printable, [*remarks, *_count_variants(outcomes)])))
 
 
-def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[PropertyEvidence]:
+def _collect_evidence(outcomes: Sequence[CheckOutcome]) -> list[PropertyEvidence]:
     """Group the results by model and property, keeping the highlighted and the violated properties."""
     groups: dict[tuple[str, str], list[CheckedProperty]] = {}
     for outcome in outcomes:
@@ -78,7 +79,7 @@ def _collect_evidence(outcomes: Sequence[EntryOutcome]) -> list[PropertyEvidence
 
 
 def _is_listed(evidence: PropertyEvidence) -> bool:
-    highlights = [finding.outcome.entry.highlight for finding in evidence.findings]
+    highlights = [finding.outcome.check.origin.highlight for finding in evidence.findings]
     if evidence.strength is Strength.VIOLATED or any(evidence.name in highlight for highlight in highlights):
         return True
     return not all(highlights) and evidence.findings[0].result.kind != "reachable"
@@ -99,12 +100,12 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     lines_per_property = Counter(item.name for item in evidence)
     groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
     for item in evidence:
-        has_own_row = item.name in item.entry.highlight or item.strength is Strength.VIOLATED
+        has_own_row = item.name in item.check.origin.highlight or item.strength is Strength.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
         groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
     for (label, _, verdict, style, assumptions), (first, *others) in groups.items():
         title = f"{label}, {len(others) + 1} properties" if others else f"{label} {first.name}"
-        if custom := first.entry.notes.titles.get(first.name):
+        if custom := first.check.origin.notes.titles.get(first.name):
             title = custom if lines_per_property[first.name] == 1 else f"{custom} ({label})"
         yield SummaryRow(printable(title), printable(verdict), style, printable(assumptions))
 
@@ -112,20 +113,20 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
 def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:
     """Label each model by its class name, or by its path if two models have the same name."""
     by_class: dict[str, tuple[ModelFacts, str]] = {
-        item.model.lineage[0]: (item.model, Path(item.entry.spec).as_posix()) for item in evidence
+        item.model.lineage[0]: (item.model, Path(item.check.spec).as_posix()) for item in evidence
     }
     uses = Counter(model.name for model, _ in by_class.values())
     return {key: model.name if uses[model.name] == 1 else spec for key, (model, spec) in by_class.items()}
 
 
-def _not_checked(outcomes: Sequence[EntryOutcome]) -> list[str]:
+def _not_checked(outcomes: Sequence[CheckOutcome]) -> list[str]:
     """Return the topics that the suite's author lists, preceded by progress if no check has a liveness property."""
     results = [item for outcome in outcomes for item in outcome.properties]
     has_liveness = any(item.kind in LIVENESS_KINDS for item in results)
     has_passed = any(isinstance(item.verdict, Holds | HoldsWithinBounds | Proved) for item in results)
     has_passed = has_passed or any(outcome.is_sampled for outcome in outcomes)
     topics = ["progress"] if has_passed and not has_liveness else []
-    topics += [topic for outcome in outcomes for topic in outcome.entry.notes.not_checked]
+    topics += [topic for outcome in outcomes for topic in outcome.check.origin.notes.not_checked]
     return list(dict.fromkeys(topics))
 
 
@@ -135,18 +136,21 @@ def _describe_vacuous(invariant: VacuousInvariant) -> str:
     return f"{invariant.label} ({advice})"
 
 
-def _known_violations(outcomes: Sequence[EntryOutcome]) -> list[str]:
+def _known_violations(outcomes: Sequence[CheckOutcome]) -> list[str]:
     """Return the names of the properties that correct models violate as expected."""
     names = [
-        outcome.entry.violates or violation_name(outcome.counterexample)
+        outcome.check.violates or violation_name(outcome.counterexample)
         for outcome in outcomes
-        if outcome.entry.is_known_violation and outcome.is_expected_violation and outcome.counterexample is not None
+        if isinstance(outcome.check, PropertyCheck)
+        and outcome.check.is_known_violation
+        and outcome.is_expected_violation
+        and outcome.counterexample is not None
     ]
     return list(dict.fromkeys(names))
 
 
-def _count_variants(outcomes: Sequence[EntryOutcome]) -> Iterator[str]:
-    variants = [outcome for outcome in outcomes if outcome.entry.is_broken_variant and outcome.has_run]
+def _count_variants(outcomes: Sequence[CheckOutcome]) -> Iterator[str]:
+    variants = [outcome for outcome in outcomes if outcome.check.is_broken_variant and outcome.has_run]
     if variants:
         caught = sum(outcome.is_expected_violation for outcome in variants)
         yield f"{caught} of {pluralize(len(variants), 'broken variant')} caught"

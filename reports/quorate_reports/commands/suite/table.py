@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
+from quorate.analyses.suite.config_schema import SAMPLED
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous
-from quorate_reports.commands.suite.config_schema import SAMPLED
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.summary import SummaryRow
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
@@ -59,7 +59,7 @@ def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
             page.line(title, (row.verdict, row.style), gap, (row.assumptions, DIM), wraps=False)
 
 
-def write_results(page: TextPage, outcomes: Sequence[EntryOutcome]) -> None:
+def write_results(page: TextPage, outcomes: Sequence[CheckOutcome]) -> None:
     """Write a heading for each configuration, followed by a row for each of its properties."""
     groups = [(_heading_for_check(outcome), _rows_for_check(outcome, outcomes)) for outcome in outcomes]
     z3 = "z3" if any(row[4] for _, rows in groups for row in rows) else ""
@@ -79,11 +79,11 @@ def write_violations(page: TextPage, heading: str, violations: Sequence[SavedVio
     _write_table(page, [heading, "violates", "steps", "diagram"], [((), rows)], right_aligned={2})
 
 
-def _heading_for_check(outcome: EntryOutcome) -> TableRow:
-    return ("✓ ", GOOD) if outcome.is_as_expected else ("✗ ", BAD), printable(outcome.entry.name)
+def _heading_for_check(outcome: CheckOutcome) -> TableRow:
+    return ("✓ ", GOOD) if outcome.is_as_expected else ("✗ ", BAD), printable(outcome.check.name)
 
 
-def _rows_for_check(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> list[TableRow]:
+def _rows_for_check(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> list[TableRow]:
     """Build the table rows of one check. Only the first row shows the state counts and the duration."""
     stats = outcome.counts
     cells = list(_property_cells(outcome, outcomes)) or [("", outcome.verdict, "")]
@@ -93,10 +93,10 @@ def _rows_for_check(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> 
     return [first, *([f"  {name}", "", "", verdict, z3, ""] for name, verdict, z3 in others)]
 
 
-def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Iterator[tuple[str, Segment, Segment]]:
+def _property_cells(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> Iterator[tuple[str, Segment, Segment]]:
     """Yield (name, verdict, z3 result) for each table row. If `highlight` is set, the properties outside it share a row
     per verdict, unless they fail."""
-    highlight = outcome.entry.highlight
+    highlight = outcome.check.origin.highlight
     folded: dict[Segment, list[PropertyResult]] = {}
     for item in outcome.properties:
         if not highlight or item.name in highlight or verdict_style(item.verdict) == BAD:
@@ -112,7 +112,7 @@ def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> 
             yield f"{len(items)} {kind}", verdict, ""
 
 
-def _verdict_cell(item: PropertyResult, outcome: EntryOutcome) -> Segment:
+def _verdict_cell(item: PropertyResult, outcome: CheckOutcome) -> Segment:
     verdict, style = item.verdict, verdict_style(item.verdict)
     if item.cannot_fail is not None:
         return VACUOUS_LABEL, DIM
@@ -127,18 +127,20 @@ def _verdict_cell(item: PropertyResult, outcome: EntryOutcome) -> Segment:
     return (BOUNDED_LABEL if isinstance(verdict, HoldsWithinBounds) else verdict.name), style
 
 
-def _proof_cell(item: PropertyResult, outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Segment:
+def _proof_cell(item: PropertyResult, outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> Segment:
     """Return a property's z3 cell: its proof result or, if highlighted, the suite's model on which it is proved."""
-    entry = outcome.entry
+    check = outcome.check
     if item.proof is not None:
         is_weaker = (
-            isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.scope.free
+            isinstance(item.verdict, Proved) and "any" in check.parameters.values() and not item.proof.scope.free
         )
         return "at fixed sizes only" if is_weaker else format_z3_result(item.proof)
     proved = [
-        f"{printable(other.entry.model)}{format_assumptions([prop.proof], brief=True)}"
+        f"{printable(other.check.model)}{format_assumptions([prop.proof], brief=True)}"
         for other in outcomes
-        if other.is_as_expected and other.entry.suite == entry.suite and item.name in entry.highlight
+        if other.is_as_expected
+        and other.check.origin.suite == check.origin.suite
+        and item.name in check.origin.highlight
         for prop in other.properties
         if prop.name == item.name and isinstance(prop.verdict, Proved)
     ]

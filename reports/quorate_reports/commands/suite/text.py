@@ -7,24 +7,25 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.analyses.suite.behavior import BehaviorChange
+from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, try_save_report, try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
-from quorate_reports.commands.suite.behavior import BehaviorChange
-from quorate_reports.commands.suite.config import SuiteEntry
+from quorate.execution.trace_files.trace_file import sanitize_file_name
+from quorate.execution.trace_files.trace_model_lookup import trace_source
+from quorate.language.loading.fault_budgets import load_with_faults
+from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces
-from quorate_reports.commands.suite.outcome import EntryOutcome
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings, stale_message
 from quorate_reports.commands.suite.table import SavedViolation, write_results, write_summary_rows, write_violations
-from quorate_reports.formats.trace_file import sanitize_file_name
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headline
+from quorate_reports.text.wording import VERDICT_MARKS, trace_headline
 
 MAX_DIFFERENCES = 8
 """The number of baseline differences printed per check or model. The other report formats list all of them."""
@@ -34,8 +35,8 @@ MAX_DIFFERENCES = 8
 class SuiteTextWriter:
     """A writer of suite results: changes of behavior, unexpected results, and then the answer with its summary.
 
-    Files are saved below `folder`. `verbose` adds the tables of all checks, and the counts that differ from the
-    baseline.
+    Files are saved below `folder`, unless it is None. `verbose` adds the tables of all checks, and the counts that
+    differ from the baseline.
     """
 
     page: TextPage
@@ -48,25 +49,25 @@ class SuiteTextWriter:
         page = self.page
         # Save these before any unexpected violation, because `quorate show` opens the newest trace.
         violations = self._save_expected_traces(report.outcomes)
-        for change in report.changes:
+        for change in report.result.changes:
             self._write_change(change)
         for outcome in report.failures:
             self._write_failure(outcome, with_trace=any(outcome is other for other in report.featured_failures))
         if self.verbose:
             self._write_tables(report, violations)
-        for name in report.stale:
+        for name in report.result.stale:
             page.line(("stale: ", WARN), printable(stale_message(name)))
         self._write_answer(report)
         for note in report.notes:
             page.line(("note: ", WARN), printable(note))
         self._save_page(report)
-        if report.exit_code:
+        if report.result.exit_code:
             page.verbatim(f"reproduce: {report.reproduce}")
 
     def _write_answer(self, report: SuiteReport) -> None:
         page = self.page
-        style = report.answer.style
-        page.line((f"{VERDICT_MARKS[style]} {printable(report.answer.headline)}", style), hang=2)
+        style = report.style
+        page.line((f"{VERDICT_MARKS[style]} {printable(report.headline)}", style), hang=2)
         page.line((count_checks(report), DIM), indent=2, hang=0)
         page.blank()
         if report.summary.rows:
@@ -85,11 +86,11 @@ class SuiteTextWriter:
                 write_violations(self.page, heading, rows)
                 self.page.blank()
 
-    def _write_failure(self, outcome: EntryOutcome, *, with_trace: bool) -> None:
+    def _write_failure(self, outcome: CheckOutcome, *, with_trace: bool) -> None:
         page = self.page
-        entry = outcome.entry
+        check = outcome.check
         trace = outcome.counterexample
-        page.line(("? ", WARN) if outcome.is_lost_proof else ("✗ ", BAD), printable(entry.name), wraps=False)
+        page.line(("? ", WARN) if outcome.is_lost_proof else ("✗ ", BAD), printable(check.name), wraps=False)
         for finding in list_findings(outcome, with_differences=False):
             page.line(printable(finding), indent=4)
         if trace is None:
@@ -106,15 +107,15 @@ class SuiteTextWriter:
         if outcome.check_to_add is not None:
             page.line("The suite misses this bug. Add this check:", indent=4)
             page.verbatim("\n".join(map(printable, outcome.check_to_add.splitlines())), indent=8)
-        if trace is not None and entry.engine != "replay":
-            paths = self._save_trace(entry, trace, sanitize_file_name(entry.name), with_graph=True)
+        if trace is not None and not isinstance(check, ReplayCheck):
+            paths = self._save_trace(check, trace, sanitize_file_name(check.name), with_graph=True)
             for path in (path for path in paths if path.suffix != ".dot"):
                 page.verbatim(f"saved {path}", indent=4)
         for cause in obligation_traces(outcome):
-            paths = self._save_trace(entry, cause, default_out_folder(entry.model).name, with_graph=False)
+            paths = self._save_trace(check, cause, default_out_folder(check.model).name, with_graph=False)
             for path in (path for path in paths if path.suffix == ".svg"):
                 page.verbatim(f"saved {path}", indent=4)
-        page.line(("reproduce: ", DIM), entry.command, indent=4, wraps=False)
+        page.line(("reproduce: ", DIM), check.command, indent=4, wraps=False)
         page.blank()
 
     def _write_change(self, change: BehaviorChange) -> None:
@@ -133,7 +134,7 @@ class SuiteTextWriter:
         if change.executions:
             page.blank()
         for check in change.checks if self.verbose else ():
-            page.line(printable(check.entry.name), indent=2, wraps=False)
+            page.line(printable(check.check.name), indent=2, wraps=False)
             self._write_differences(check.differences, "baseline: ")
         if change.command is not None:
             page.line(("full comparison: ", DIM), change.command, indent=4, wraps=False)
@@ -146,34 +147,38 @@ class SuiteTextWriter:
         if len(lines) > len(shown):
             self.page.line(f"and {pluralize(len(lines) - len(shown), 'more difference')}, listed by -v", indent=4)
 
-    def _save_expected_traces(self, outcomes: Sequence[EntryOutcome]) -> list[SavedViolation]:
+    def _save_expected_traces(self, outcomes: Sequence[CheckOutcome]) -> list[SavedViolation]:
         """Save each expected counterexample with its diagram."""
-        expected = [(item.entry, item.counterexample) for item in outcomes if _is_unchanged_violation(item)]
+        expected = [(item.check, item.counterexample) for item in outcomes if _is_unchanged_violation(item)]
         # A violation is labeled by its model alone, unless that is ambiguous.
-        uses = Counter(default_out_folder(entry.model) for entry, _ in expected)
+        uses = Counter(default_out_folder(check.model) for check, _ in expected)
         violations = []
-        for entry, trace in expected:
+        for check, trace in expected:
             assert trace is not None
-            out = default_out_folder(entry.model)
-            label, name = (entry.model, out.name) if uses[out] == 1 else (entry.name, sanitize_file_name(entry.name))
-            paths = self._save_trace(entry, trace, name, with_graph=False)
+            out = default_out_folder(check.model)
+            label, name = (check.model, out.name) if uses[out] == 1 else (check.name, sanitize_file_name(check.name))
+            paths = self._save_trace(check, trace, name, with_graph=False)
             diagram = next((path for path in paths if path.suffix == ".svg"), None)
-            violations.append(SavedViolation(label, trace, diagram, entry.is_known_violation))
+            violations.append(SavedViolation(label, trace, diagram, check.is_known_violation))
         return violations
 
-    def _save_trace(self, entry: SuiteEntry, trace: Trace, name: str, *, with_graph: bool) -> tuple[Path, ...]:
-        folder = (self.folder or Path(DEFAULT_OUT_FOLDER)) / name
+    def _save_trace(self, check: SuiteCheck, trace: Trace, name: str, *, with_graph: bool) -> tuple[Path, ...]:
+        if self.folder is None:
+            return ()
+        folder = self.folder / name
         paths: tuple[Path, ...] = ()
         with OptionalStep(f"the trace cannot be saved in {folder}", self.report_error):
-            model = load_with_faults(entry.spec, entry.faults) if with_graph else None
-            source = trace_source(entry.model, entry.faults)
-            paths, failure = try_save_traces([trace], folder, entry.command, source, model)
+            model = load_with_faults(check.spec, check.faults) if with_graph else None
+            source = trace_source(check.model, check.faults)
+            paths, failure = try_save_traces([trace], folder, check.command, source, model)
             if failure is not None:
                 self.report_error(failure)
         return paths
 
     def _save_page(self, report: SuiteReport) -> None:
-        path = (self.folder or Path(DEFAULT_OUT_FOLDER)) / REPORT_FILENAME
+        if self.folder is None:
+            return
+        path = self.folder / REPORT_FILENAME
         if try_save_report(path, lambda: render_suite_page(report), self.report_error):
             self.page.verbatim(f"report: {path}")
 
@@ -182,5 +187,5 @@ class SuiteTextWriter:
         self.errors.line(("error: ", BAD), printable(message), wraps=False)
 
 
-def _is_unchanged_violation(outcome: EntryOutcome) -> bool:
+def _is_unchanged_violation(outcome: CheckOutcome) -> bool:
     return outcome.is_expected_violation and outcome.is_as_expected

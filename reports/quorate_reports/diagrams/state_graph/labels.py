@@ -7,12 +7,13 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
+from quorate.data.nouns import pluralize
 from quorate.data.trace import Data
 from quorate_reports.diagrams.state_graph.folding import fold_side_branches
 from quorate_reports.diagrams.text_spans import wrap_label
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_value, printable
-from quorate_reports.text.wording import format_model_call, pluralize
+from quorate_reports.text.wording import format_model_call
 
 GraphStyle = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open", "inevitable"]
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 
 from quorate.analyses.show.results import StateGraph, StateNode
+from quorate.data.nouns import pluralize
 from quorate_reports.diagrams.state_graph.labels import describe_inevitability
 from quorate_reports.text.console import BAD, DIM, WARN, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_model_line
 from quorate_reports.text.values import format_value, printable
-from quorate_reports.text.wording import pluralize
 
 MAX_ROWS = 40
 

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
+from quorate.data.quantities import parse_bytes, parse_seconds
 from quorate.host.extras import missing_extra_error
 from quorate_reports.cli.options import LIMITS, argument, max_time_option, option
-from quorate_reports.cli.quantities import parse_bytes, parse_seconds
 from quorate_reports.text.console import TextPage
 
 

@@ -10,6 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, UsageError, join_names
+from quorate.data.nouns import pluralize
+from quorate.data.quantities import parse_seconds
 from quorate_reports.cli.options import (
     TextOrJson,
     argument,
@@ -21,13 +23,12 @@ from quorate_reports.cli.options import (
     shell_command,
     variadic_argument,
 )
-from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.extensions.logs.log_summary import log_summary_data, write_log_summary
 from quorate_reports.extensions.logs.progress import LogProgress
 from quorate_reports.extensions.logs.rejection import rejection_data, write_rejection
 from quorate_reports.text.console import DIM, GOOD, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_duration, pluralize
+from quorate_reports.text.wording import format_duration
 
 if TYPE_CHECKING:
     from quorate.extensions.conformance.adapter import Adapter

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
 from quorate.extensions.conformance.adapter import Adapter
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_function
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.cli.options import (
     MODEL_HELP,
     TextOrJson,
@@ -21,7 +22,6 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.extensions.logs.command import CheckLogCommand, CheckLogOptions
 from quorate_reports.text.console import TextPage
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from quorate.data.nouns import pluralize
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.extensions.logs.log_check import LogCheck

@@ -5,10 +5,11 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
+from quorate.data.nouns import pluralize
 from quorate_reports.cli.progress import LIVE_INTERVAL, PLAIN_INTERVAL, StatusLine
 from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_duration, pluralize
+from quorate_reports.text.wording import format_duration
 
 if TYPE_CHECKING:
     from quorate.extensions.logs.log_check import LogCheck

@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.extensions.conformance.reasons import CanceledStepObserved, describe_rejection
 from quorate.host.files import portable_path
 from quorate.language.state import value_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import format_call, format_value, printable, variable_lines
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.extensions.conformance.event import ConformanceFailure

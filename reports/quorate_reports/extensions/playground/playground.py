@@ -16,12 +16,13 @@ from urllib.parse import parse_qs
 
 import quorate
 from quorate.data.errors import LoadError, QuorateError, UsageError, join_names
+from quorate.data.nouns import pluralize
 from quorate.data.results import CheckResult, Progress
 from quorate.data.trace import Trace
 from quorate.language.loading.finder import find_models
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.model import Model
 from quorate_reports.cli.error_handling import write_error
-from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
@@ -29,7 +30,7 @@ from quorate_reports.text.console import BAD, BOLD, TextPage
 from quorate_reports.text.result import counterexamples, write_check_report
 from quorate_reports.text.styled import StyledText
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import CSS_CLASSES, format_duration, pluralize
+from quorate_reports.text.wording import CSS_CLASSES, format_duration
 
 if TYPE_CHECKING:
     from quorate_reports.html.interactive_walk import ModelExplorer
@@ -102,8 +103,8 @@ class Playground:
         """Return the output of `quorate prove`, with a diagram of the first counterexample to induction."""
 
         def prove(page: RecordingPage, model: Model) -> PlaygroundAnswer:
+            from quorate.analyses.prove.defaults import LEMMA_SECONDS, free_parameters
             from quorate_reports.commands.prove.command import counterexample_traces
-            from quorate_reports.commands.prove.defaults import LEMMA_SECONDS, free_parameters
             from quorate_reports.commands.prove.text import write_proof
 
             numbers = free_parameters(model, ())

@@ -9,10 +9,13 @@ from pathlib import Path
 
 import quorate
 from quorate.data.errors import Exit, UsageError, join_names
+from quorate.data.quantities import parse_count, parse_seconds
+from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.host import shell
 from quorate.host.input import read_input_text
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.model import Model
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     LIMITS,
     MODEL_HELP,
@@ -28,10 +31,7 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, require_report_file, save_report, try_save_traces
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.extensions.probabilistic.json import chance_to_data
 from quorate_reports.extensions.probabilistic.plots import plot_results
 from quorate_reports.extensions.probabilistic.text import write_chance_report, write_sweep_table

@@ -7,8 +7,8 @@ from typing import Any
 
 from quorate.data.errors import Exit
 from quorate.data.trace import Trace
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.extensions.probabilistic.results import ChanceResult, Estimate
-from quorate_reports.formats.trace_file import trace_to_data
 
 
 def chance_to_data(result: ChanceResult, *, reproduce: str, exit_code: Exit) -> dict[str, Any]:

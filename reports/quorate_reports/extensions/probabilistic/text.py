@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
+from quorate.data.nouns import pluralize
 from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.steps import write_steps
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import format_parameters, printable
-from quorate_reports.text.wording import pluralize
 
 DIGITS = 4
 """The number of significant digits shown."""

@@ -10,12 +10,15 @@ from pathlib import Path
 from typing import Any, Literal, TypeAlias, assert_never
 
 from quorate.analyses.mutation.checks import CheckSetup
+from quorate.analyses.prove.defaults import free_parameters
 from quorate.data.errors import UsageError
+from quorate.data.quantities import parse_seconds
 from quorate.extensions.receipt.receipt import DEFAULT_RECEIPT_SECONDS, build_receipt
 from quorate.extensions.receipt.results import Receipt
 from quorate.host.user_files import write_user_file
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import find_model, split_spec
-from quorate_reports.cli.faults import FaultBudgets
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.cli.options import (
     argument,
     faults_option,
@@ -28,11 +31,8 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.progress import StatusLine
-from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder
-from quorate_reports.commands.prove.defaults import free_parameters
 from quorate_reports.extensions.receipt.format_1 import is_format_1, to_format_1
 from quorate_reports.extensions.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
 from quorate_reports.extensions.receipt.run_pytest import run_conformance_tests

@@ -12,13 +12,13 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.extensions.receipt import receipt_caveats as caveats
 from quorate.extensions.receipt import receipt_findings as findings
 from quorate.extensions.receipt.code_evidence import ConformanceEvidence
 from quorate.extensions.receipt.results import MutationSummary, Receipt
 from quorate_reports.extensions.receipt.rows import action_coverage, describe_mutant
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 KEYS_SINCE_FORMAT_2 = {"format", "digest_method"}
 FAULTS = {

@@ -8,6 +8,7 @@ from typing import Literal, TypeAlias
 
 from quorate.analyses.mutation.mutants import Mutant
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
 from quorate.extensions.database.mutants import UNIQUE_DROPPED
@@ -26,7 +27,7 @@ from quorate.host.files import relative_path
 from quorate_reports.commands.prove.text import generalized_properties, is_fully_parameterized
 from quorate_reports.text.proof_scope import format_scope
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_assumptions, pluralize
+from quorate_reports.text.wording import format_assumptions
 
 ReceiptTopic: TypeAlias = Literal["design", "teeth", "code"]
 MUTATION_FINDINGS = (TrueByDefinition, KillsNoMutants, MutationTimedOut)

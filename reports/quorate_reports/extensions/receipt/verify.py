@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Exit, UsageError, join_names
+from quorate.data.nouns import pluralize
 from quorate.extensions.receipt.file_digests import matches_digest
 from quorate.host.input import read_input_text
 from quorate.language.loading.finder import installed_model_names
@@ -16,7 +17,6 @@ from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
 from quorate_reports.extensions.receipt.compare import FORMAT_VERSION, ReceiptVerification, compare_receipts
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 REQUIRED_FIELDS: dict[str, Any] = {
     "model": str,

@@ -10,11 +10,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, UsageError
+from quorate.data.quantities import parse_seconds
 from quorate.host import shell
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.user_files import write_user_file
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import find_model
-from quorate_reports.cli.faults import FaultBudgets
+from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate_reports.cli.options import (
     MODEL_HELP,
     OUTPUT,
@@ -30,8 +32,6 @@ from quorate_reports.cli.options import (
     report_format,
     shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.cli.quantities import parse_seconds
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER, default_out_folder, require_report_file, save_report
 from quorate_reports.extensions.repair.code_advice import describe_code_change, find_conformance_test
 from quorate_reports.extensions.repair.json import repair_result_to_data

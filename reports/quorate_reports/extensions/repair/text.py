@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.extensions.repair.results import Mend, MendResult

@@ -15,9 +15,9 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.results import ActionCoverage
 from quorate.data.trace import StepData
 from quorate.data.verdict import Inconclusive, Violated
+from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate_reports.commands.check.html import check_to_html
 from quorate_reports.commands.check.plots import MAX_BARS, depth_histogram
-from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.html.state_table import build_state_tables
 
 RESULTS = ["holding", "bounded", "beside", "stopped", "violated"]

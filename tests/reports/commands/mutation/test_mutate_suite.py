@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.mutation.checks import Search
+from quorate.analyses.mutation.checks import MutationCheck
 from quorate.data.errors import Exit, InternalError
 from quorate_reports.cli.app import run
 
@@ -235,14 +235,14 @@ def test_models_without_mutants_are_named(mutate, quorate):
 @pytest.mark.slow
 def test_internal_error_does_not_kill(mutate, monkeypatch):
     """Regression: any error of Quorate in a mutant's check counted as a kill."""
-    original = Search.run
+    original = MutationCheck.run
 
     def fail_on_mutants(self, build, limits, interrupted):
         if "max_states" in limits:
             raise InternalError("the engines disagree")
         return original(self, build, limits, interrupted)
 
-    monkeypatch.setattr(Search, "run", fail_on_mutants)
+    monkeypatch.setattr(MutationCheck, "run", fail_on_mutants)
     monkeypatch.setattr("multiprocessing.get_start_method", lambda allow_none: "fork")
     write(check())
     assert set(fates(mutate("gate.py:Gate")[1]).values()) == {"unknown"}

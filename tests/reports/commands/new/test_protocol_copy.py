@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.analyses.suite.config import read_suite
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate_reports.commands.new.protocol_copy import protocol_files
-from quorate_reports.commands.suite.config import read_suite
 
 
 @pytest.mark.slow_after_first
@@ -23,7 +23,7 @@ def test_protocol_copy_is_self_contained(name, tmp_path):
         assert "quorate_invariants" not in text
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text, encoding="utf-8")
-    specs = {entry.spec for entry in read_suite(tmp_path / "quorate.toml").entries}
+    specs = {entry.spec for entry in read_suite(tmp_path / "quorate.toml").checks}
     assert specs
     for spec in specs:
         model = find_model(spec)

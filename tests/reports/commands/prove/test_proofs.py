@@ -14,7 +14,7 @@ from quorate.data.reasons.inconclusive import describe_reason
 from quorate.data.reasons.unproved import DependsOnUnproved, QueryTimedOut
 from quorate.data.results import FoundLemma
 from quorate.data.verdict import Inconclusive, Proved
-from quorate_reports.cli.load_trace import read_trace
+from quorate.execution.trace_files.load_trace import read_trace
 from quorate_reports.commands.prove.command import ProveCommand, ProveOptions
 from quorate_reports.commands.prove.lemmas import write_lemma_search
 from quorate_reports.commands.prove.text import proof_to_text

@@ -38,8 +38,8 @@ def test_exit_code_is_same_in_all_formats(trace, quorate):
 
 
 def test_python_api_checks_variant_at_found_at_parameters(trace):
+    from quorate.execution.trace_files.load_trace import read_trace
     from quorate.language.loading.finder import find_model
-    from quorate_reports.cli.load_trace import read_trace
 
     api_trace = package.check(find_model("counter.py:Later")).trace
     assert api_trace.parameters == read_trace(trace).parameters == {"most": 2}

@@ -10,10 +10,10 @@ from quorate import rerun
 from quorate.data.errors import Exit
 from quorate.data.trace import StepData, Trace
 from quorate.execution.rerun_outcome import Gone, Still
+from quorate.execution.trace_files.itf_reader import trace_from_itf
 from quorate.language.loading.finder import find_model, installed_model_names, split_spec
 from quorate.language.state import value_to_data
 from quorate_reports.formats.itf import trace_to_itf
-from quorate_reports.formats.itf_reader import trace_from_itf
 
 LOCK = """
 from quorate import Bool, Map, Model, Node, Param, Set, action, invariant, require

@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.data.errors import Exit
-from quorate_reports.cli.load_trace import read_trace
-from quorate_reports.formats.trace_file import trace_to_json
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.trace_file import trace_to_json
 
 EXPRESSION = "sum(1 for r in m.RM if m.rm_state[r] == m.RMState.PREPARED)"
 

@@ -4,23 +4,20 @@ import json
 import os
 import re
 import subprocess
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from quorate import check
+from quorate.analyses.suite.config import read_suite
+from quorate.analyses.suite.model_facts import describe_model
+from quorate.analyses.suite.outcome import build_outcome
+from quorate.analyses.suite.runner import run_check
 from quorate.data.errors import Exit
 from quorate.data.proof_results import ProofResult
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import FairAction, Proved
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.suite.answer import AnswerKind, FoundBug, decide_answer
-from quorate_reports.commands.suite.config import read_suite
-from quorate_reports.commands.suite.model_facts import describe_model
-from quorate_reports.commands.suite.outcome import build_outcome
-from quorate_reports.commands.suite.runner import run_entry
 from quorate_reports.commands.suite.summary import summarize
 
 MODEL = '''\
@@ -127,20 +124,6 @@ def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
     Path("quorate.toml").write_text(SEARCH + PROOF)
     assert run_suite("--update").code == Exit.INCONCLUSIVE
     assert Path("quorate.lock").read_text() == baseline
-
-
-@pytest.mark.slow
-def test_bug_hunt_turns_undecided_into_broken(run_suite):
-    Path("quorate.toml").write_text(PROOF)
-    edit(GUARD, UNSAFE_IN_LARGE_ROOMS)
-    (entry,) = read_suite(Path("quorate.toml")).entries
-    lost = run_entry(entry)
-    assert decide_answer([lost], hunt=lambda outcome: None).kind is AnswerKind.UNDECIDED
-    search = replace(entry, engine="check", parameters={"guests": "41"})
-    bug = FoundBug(search, check(find_model("room.py:Room")(guests=41)), "[[check]]")
-    answer = decide_answer([lost], hunt=lambda outcome: bug)
-    assert (answer.kind, answer.exit_code) == (AnswerKind.BROKEN, Exit.SAFETY)
-    assert answer.outcomes[-1].check_to_add == "[[check]]"
 
 
 @pytest.mark.parametrize("searched", ["Room", "Pushing"])
@@ -256,7 +239,7 @@ def test_proof_has_the_verdict_of_its_command(run_suite, quorate, verdict, code)
     Path("chain.py").write_text(CHAIN)
     Path("quorate.toml").write_text(f'[[check]]\nmodel = "chain.py"\nengine = "prove"\nverdict = "{verdict}"\n')
     assert run_suite().code == Exit.HOLDS
-    (entry,) = read_suite(Path("quorate.toml")).entries
+    (entry,) = read_suite(Path("quorate.toml")).checks
     assert quorate(*entry.command.split()[1:], "--workers", "1").code == code
 
 
@@ -265,12 +248,12 @@ def test_proof_requires_only_the_defaults_of_omitted_parameters(run_suite, quora
     """Such a check passed in 1.0.0, although `quorate prove` finds the violation at another size."""
     Path("quorate.toml").write_text('[[check]]\nmodel = "room.py:Room"\nengine = "prove"\n')
     edit(GUARD, "require(self.is_free() or self.guests > 2)")
-    (entry,) = read_suite(Path("quorate.toml")).entries
-    outcome = run_entry(entry)
+    (entry,) = read_suite(Path("quorate.toml")).checks
+    outcome = run_check(entry)
     assert outcome.is_as_expected
     assert "alone fails after 2 steps with guests=3" in outcome.warning
-    assert outcome.entry.name == entry.name
-    assert outcome.entry.command == "quorate prove room.py:Room -p guests=2"
+    assert outcome.check.name == entry.name
+    assert outcome.check.command == "quorate prove room.py:Room -p guests=2"
 
 
 def test_summary_of_a_liveness_proof(run_suite):
@@ -279,7 +262,7 @@ def test_summary_of_a_liveness_proof(run_suite):
     scope = ProofScope(free=(ParameterRange("guests", 1, None, is_node_count=True),))
     item = PropertyResult("gets_in", "leads_to", Proved(), fairness=(FairAction("enter", "strong"),))
     result = ProofResult("Room", {}, ("guests",), Proved(), PropertyResults([item]), (), 0.0, scope=scope)
-    (entry,) = suite.entries
+    (entry,) = suite.checks
     summary = summarize([suite], [build_outcome(entry, result, None, describe_model(entry, find_model(entry.spec)()))])
     assert [(row.verdict, row.assumptions) for row in summary.rows] == [("proved for any size", "strong fairness")]
     assert summary.remarks == ()
@@ -342,7 +325,7 @@ def test_trace_of_a_check_with_a_long_name_is_saved(run_suite):
     [
         ("quorate.analyses.hunt.hunt.hunt", "Undecided"),
         ("quorate.analyses.prove.diagnosis.diagnose.diagnose", "Undecided"),
-        ("quorate_reports.commands.suite.behavior.open_model", "Verified"),
+        ("quorate.analyses.suite.behavior.open_model", "Verified"),
         ("quorate.analyses.check.vacuity.validity.check_validity", "Verified"),
         ("quorate_reports.diagrams.sequence.svg.sequence_to_svg", "Broken"),
         ("quorate_reports.cli.save_trace.write_user_file", "Broken"),

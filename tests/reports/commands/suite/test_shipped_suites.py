@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.app import run
-from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 COUNTER = """\
 from quorate import Int, Model, Node, Param, action, invariant, reachable, require
@@ -63,7 +63,7 @@ def break_the_counter():
 
 @pytest.mark.slow
 def test_every_shipped_protocol_has_a_suite():
-    assert all(read_shipped_suite(name).entries for name in installed_model_names())
+    assert all(read_shipped_suite(name).checks for name in installed_model_names())
 
 
 @pytest.mark.slow

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.analyses.suite.config import read_suite
 from quorate.data.errors import Exit, UsageError
 from quorate_reports.commands.new import protocol_copy
-from quorate_reports.commands.suite.config import read_suite
 
 MODEL = """\
 from quorate import Int, Model, Param, action, eventually, invariant
@@ -67,7 +67,7 @@ def test_clean_walks_are_reported_as_sampled_and_have_no_baseline(run_suite):
 def test_violation_has_a_counterexample_and_a_command_that_reproduces_it(run_suite, quorate):
     (check,) = json.loads(run_suite(WALKS, "--format", "json").out)["checks"]
     assert (check["property"], len(check["trace"]["steps"])) == ("below_nine", 10)
-    (entry,) = read_suite(Path("quorate.toml")).entries
+    (entry,) = read_suite(Path("quorate.toml")).checks
     assert quorate(*entry.command.split()[1:]).code == Exit.SAFETY
 
 
@@ -109,9 +109,9 @@ def test_invalid_check_is_rejected(suite, problem, tmp_path):
 def test_copy_of_a_protocol_keeps_its_simulations(tmp_path, monkeypatch):
     path = tmp_path / "gossip.toml"
     path.write_text(SHORT_WALKS.replace("ring.py:Ring", "gossip") + 'verdict = "sampled"\n')
-    (shipped,) = read_suite(path).entries
+    (shipped,) = read_suite(path).checks
     monkeypatch.setattr(protocol_copy, "shipped_suite_file", lambda name: path)
     files = {str(name): text for name, text in protocol_copy.protocol_files("gossip").items()}
     path.write_text(files["quorate.toml"])
-    (copied,) = read_suite(path).entries
+    (copied,) = read_suite(path).checks
     assert (copied.engine, copied.sampling) == ("simulate", shipped.sampling)

@@ -10,10 +10,10 @@ from xml.etree import ElementTree
 
 import pytest
 
+from quorate.analyses.suite.baseline import compare_with_baseline, read_baseline
+from quorate.analyses.suite.config import read_suite
+from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import Exit
-from quorate_reports.commands.suite.baseline import compare_with_baseline, read_baseline
-from quorate_reports.commands.suite.config import read_suite
-from quorate_reports.commands.suite.outcome import BaselineCounts
 
 MODEL = '''\
 from quorate import Int, Map, Model, Node, Param, action, invariant, require, violates
@@ -469,7 +469,7 @@ def test_toml_and_command_line_value_syntax_are_equivalent(tmp_path, key, values
     for value in values:
         path = tmp_path / "quorate.toml"
         path.write_text(f'[[check]]\nmodel = "raft"\n{key} = {value}\n')
-        parsed.append(read_suite(path).entries)
+        parsed.append(read_suite(path).checks)
     assert parsed.count(parsed[0]) == len(values)
 
 
@@ -485,7 +485,7 @@ def test_toml_and_command_line_value_syntax_are_equivalent(tmp_path, key, values
 def test_supported_pyproject_layouts(tmp_path, text):
     (tmp_path / "other.toml").write_text('[[check]]\nmodel = "raft"\n')
     (tmp_path / "pyproject.toml").write_text(text)
-    assert [entry.model for entry in read_suite(tmp_path / "pyproject.toml").entries] == ["raft"]
+    assert [entry.model for entry in read_suite(tmp_path / "pyproject.toml").checks] == ["raft"]
 
 
 def test_missing_suite_error_shows_example(tmp_path, monkeypatch, quorate):

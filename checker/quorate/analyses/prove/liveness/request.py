@@ -15,6 +15,7 @@ from quorate.analyses.prove.liveness.claims import LivenessClaim, declared_claim
 from quorate.analyses.prove.liveness.decide import LivenessDecider
 from quorate.analyses.prove.liveness.merge import add_liveness, result_without_invariants
 from quorate.analyses.prove.liveness.result import LivenessResult
+from quorate.analyses.prove.options import ProofOptions
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.proof_results import ProofResult
@@ -39,19 +40,6 @@ class LivenessRequest:
     properties: Sequence[str] | None
     without: Sequence[str]
     seconds: float
-
-
-@dataclass(frozen=True)
-class LivenessOptions:
-    """The arguments of `prove` that also apply to liveness."""
-
-    lemmas: Sequence[Property] | None
-    unbounded: Sequence[str]
-    for_any: Sequence[str]
-    query_time: float
-    max_time: float | None
-    lemma_time: float
-    on_progress: Callable[[str], None] | None
 
 
 def request_liveness(
@@ -79,7 +67,7 @@ def request_liveness(
 
 def prove_with_liveness(
     request: LivenessRequest,
-    options: LivenessOptions,
+    options: ProofOptions,
     prove_safety: Callable[..., ProofResult],
     interrupted: Callable[[], bool] | None,
 ) -> ProofResult:
@@ -101,13 +89,12 @@ def prove_with_liveness(
     return dataclasses.replace(merged, seconds=time.perf_counter() - started)
 
 
-def _decide_claims(request: LivenessRequest, options: LivenessOptions, budget: WorkBudget) -> list[LivenessResult]:
+def _decide_claims(request: LivenessRequest, options: ProofOptions, budget: WorkBudget) -> list[LivenessResult]:
     invariants = _usable_invariants(request, options.lemmas)
-    log = options.on_progress or (lambda line: None)
     is_goal = request.properties is not None
     results = []
     for claim in request.claims:
-        prover = LivenessProver(request.build, claim, budget, options.query_time, log)
+        prover = LivenessProver(request.build, claim, budget, options.query_time, options.on_progress)
         decider = LivenessDecider(prover, invariants, options.unbounded, options.for_any, options.lemma_time, is_goal)
         results.append(decider.decide())
     return results

@@ -11,17 +11,20 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-import quorate
+from quorate.analyses.suite.checks import SuiteCheck, model_file
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import InternalError, QuorateError, join_names
+from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
+from quorate.host import shell
+from quorate.host.files import portable_path
 from quorate.language.generated_steps import step_label
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.git_revisions import last_changed_revision, open_model
-from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.commands.suite.config import Suite, SuiteEntry, model_file
-from quorate_reports.commands.suite.outcome import EntryOutcome
-from quorate_reports.text.wording import pluralize
+from quorate.language.loading.fault_budgets import load_with_faults
+from quorate.language.loading.finder import split_spec
+from quorate.language.loading.git_revisions import last_changed_revision, open_model
+from quorate.language.loading.parameter_sweeps import parse_parameters
 
 if TYPE_CHECKING:
     from quorate.analyses.diff.results import Difference
@@ -39,7 +42,7 @@ class BehaviorChange:
     version allows, and `lost` one that only the old version allows. `command` prints the full comparison.
     """
 
-    checks: tuple[EntryOutcome, ...]
+    checks: tuple[CheckOutcome, ...]
     lines: tuple[str, ...]
     gained: Trace | None = None
     lost: Trace | None = None
@@ -48,7 +51,7 @@ class BehaviorChange:
     @property
     def title(self) -> str:
         others = len(self.checks) - 1
-        return self.checks[0].entry.name + (f", and {pluralize(others, 'more check')}" if others else "")
+        return self.checks[0].check.name + (f", and {pluralize(others, 'more check')}" if others else "")
 
     @property
     def differs_only_in_last_step(self) -> bool:
@@ -64,9 +67,9 @@ class BehaviorChange:
         return [(heading, trace) for heading, trace in sides if trace is not None]
 
 
-def describe_changes(outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool]) -> tuple[BehaviorChange, ...]:
+def describe_changes(outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool]) -> tuple[BehaviorChange, ...]:
     """Describe the checks that have the expected result but differ from the baseline, with one change per model."""
-    groups: dict[object, list[EntryOutcome]] = {}
+    groups: dict[object, list[CheckOutcome]] = {}
     for outcome in outcomes:
         if outcome.differences and not outcome.problems and outcome.model is not None:
             groups.setdefault(_family(outcome, outcomes), []).append(outcome)
@@ -74,14 +77,14 @@ def describe_changes(outcomes: Sequence[EntryOutcome], interrupted: Callable[[],
     return tuple(_describe_change(sorted(group, key=_size), deadline, interrupted) for group in groups.values())
 
 
-def _family(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> str:
+def _family(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> str:
     """Identify the most basic class of a model that also changed, because an edit to it changes its subclasses too."""
     assert outcome.model is not None
     changed = {other.model.lineage[0] for other in outcomes if other.model and other.differences and not other.problems}
     return next(cls for cls in reversed(outcome.model.lineage) if cls in changed)
 
 
-def _size(outcome: EntryOutcome) -> tuple[bool, int]:
+def _size(outcome: CheckOutcome) -> tuple[bool, int]:
     """Order checks by their number of states, with those last whose state space was not fully explored."""
     counts = outcome.counts
     assert counts is not None
@@ -89,7 +92,7 @@ def _size(outcome: EntryOutcome) -> tuple[bool, int]:
 
 
 def _describe_change(
-    checks: Sequence[EntryOutcome], deadline: float, interrupted: Callable[[], bool]
+    checks: Sequence[CheckOutcome], deadline: float, interrupted: Callable[[], bool]
 ) -> BehaviorChange:
     notes = [f"note: {check.upgrade_note}" for check in checks if check.upgrade_note is not None]
     facts = list(dict.fromkeys([*notes, *(fact for check in checks for fact in check.changes.facts)]))
@@ -107,9 +110,9 @@ def _with_executions(
     change: BehaviorChange, facts: Sequence[str], deadline: float, interrupted: Callable[[], bool]
 ) -> BehaviorChange:
     """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
-    entry = change.checks[0].entry
-    revision = last_changed_revision(Suite(entry.suite, ()).lock)
-    command = None if revision is None else entry.diff_command(revision)
+    check = change.checks[0].check
+    revision = last_changed_revision(Suite(check.origin.suite, ()).lock)
+    command = None if revision is None else _diff_command(check, revision)
     if revision is None:
         return _with_line(change, "with the model and its baseline in git, this report also shows example executions")
     is_partial, states = _size(change.checks[0])
@@ -121,7 +124,7 @@ def _with_executions(
     if time.process_time() > deadline:
         return _with_line(change, f"not compared with commit {revision}: out of time")
     try:
-        difference, actions = _compare_with_revision(entry, revision, deadline, interrupted)
+        difference, actions = _compare_with_revision(check, revision, deadline, interrupted)
     except InternalError:
         raise
     except QuorateError as error:
@@ -133,22 +136,34 @@ def _with_executions(
     return replace(change, lines=lines, gained=difference.gained.trace, lost=difference.lost.trace)
 
 
+def _diff_command(check: SuiteCheck, revision: str) -> str | None:
+    """Return the `quorate diff` command against a git `revision`, or None if the model is not a file."""
+    if not split_spec(check.spec)[0].endswith(".py"):
+        return None
+    return shell.join_command(
+        ["quorate", "diff", f"{revision}:{check.spec}", portable_path(check.spec), *check.model_options]
+    )
+
+
 def _with_line(change: BehaviorChange, line: str) -> BehaviorChange:
     return replace(change, lines=(*change.lines, line))
 
 
 def _compare_with_revision(
-    entry: SuiteEntry, revision: str, deadline: float, interrupted: Callable[[], bool]
+    check: SuiteCheck, revision: str, deadline: float, interrupted: Callable[[], bool]
 ) -> tuple[Difference, list[str]]:
-    """Return the difference of an entry's model from its version in `revision`, and the actions where they diverge."""
+    """Return the difference of a check's model from its version in `revision`, and the actions where they diverge."""
+    # Imported lazily because an unchanged model does not need it.
+    from quorate.analyses.diff.diff import compare
+
     with contextlib.ExitStack() as stack:
-        spec = f"{revision}:{entry.spec}"
-        old_class = stack.enter_context(open_model(spec, entry.faults, repository=model_file(entry.spec).parent))
+        spec = f"{revision}:{check.spec}"
+        old_class = stack.enter_context(open_model(spec, check.faults, repository=model_file(check.spec).parent))
         old, new = (
-            model(**parse_parameters(model, entry.assignments).points[0])
-            for model in (old_class, load_with_faults(entry.spec, entry.faults))
+            model(**parse_parameters(model, check.assignments).points[0])
+            for model in (old_class, load_with_faults(check.spec, check.faults))
         )
-        difference = quorate.compare(
+        difference = compare(
             old,
             new,
             max_states=MAX_COMPARED_STATES,

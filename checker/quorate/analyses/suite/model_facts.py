@@ -6,19 +6,18 @@ import sys
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from quorate.analyses.suite.checks import SuiteCheck
 from quorate.language.declarations import Node, Party
 from quorate.language.loading.finder import find_model
 from quorate.language.model import Model, user_classes
 from quorate.language.params import Param
-from quorate_reports.commands.suite.config import SuiteEntry
-from quorate_reports.text.wording import first_paragraph
 
 
 @dataclass(frozen=True)
 class ModelFacts:
     """A description of a model instance.
 
-    `lineage` identifies the model's class, followed by its base classes. `doc` is the first paragraph of the class's
+    `lineage` identifies the model's class, followed by its base classes. `doc` is the class's
     own docstring, which for a broken variant describes the bug. `nodes` names the first node type, or the parameter
     that sets its size, and `size` is that size. `numbers` has the other sizes and integer parameters.
     """
@@ -31,10 +30,10 @@ class ModelFacts:
     numbers: Mapping[str, int]
 
 
-def describe_model(entry: SuiteEntry, instance: Model) -> ModelFacts:
-    """Describe the instance that an entry checks."""
+def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
+    """Describe the instance that a check checks."""
     # With injected faults, the instance belongs to a generated subclass.
-    model = find_model(entry.spec) if entry.faults else type(instance)
+    model = find_model(check.spec) if check.faults else type(instance)
     sizes = {
         str(declared.n) if isinstance(declared.n, Param) else name: len(getattr(instance, name))
         for name, declared in instance._declared.items()
@@ -44,7 +43,7 @@ def describe_model(entry: SuiteEntry, instance: Model) -> ModelFacts:
     nodes = next(iter(sizes), None)
     size = 0 if nodes is None else numbers.pop(nodes)
     lineage = tuple(map(_class_identity, user_classes(model)))
-    return ModelFacts(model.__name__, lineage, first_paragraph(model.__doc__ or ""), nodes, size, numbers)
+    return ModelFacts(model.__name__, lineage, model.__doc__ or "", nodes, size, numbers)
 
 
 def _class_identity(cls: type) -> str:

@@ -16,9 +16,9 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import LoadError
+from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import split_spec
 from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES, find_spec_after
-from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 
 if TYPE_CHECKING:
     from quorate.language.model import Model

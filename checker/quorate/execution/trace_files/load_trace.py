@@ -7,10 +7,9 @@ from pathlib import Path
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Trace
+from quorate.execution.trace_files.itf_reader import is_itf, trace_from_itf
+from quorate.execution.trace_files.trace_file import trace_from_data
 from quorate.host.input import read_input_text
-from quorate_reports.formats.itf import is_itf
-from quorate_reports.formats.itf_reader import trace_from_itf
-from quorate_reports.formats.trace_file import trace_from_data
 
 MAX_TRACE_BYTES = 50_000_000
 """Enough for a few hundred thousand states."""

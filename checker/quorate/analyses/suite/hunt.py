@@ -6,17 +6,15 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
+from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
+from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
+from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.commands.suite.answer import FoundBug
-from quorate_reports.commands.suite.config import SuiteEntry
-from quorate_reports.commands.suite.outcome import EntryOutcome
-from quorate_reports.commands.suite.runner import expand_parameters
-from quorate_reports.text.wording import pluralize
 
 HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
@@ -26,7 +24,7 @@ class BugHunter:
     """The hunts of one run. `notes` describes those that failed or found nothing."""
 
     def __init__(
-        self, outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
+        self, outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
     ) -> None:
         self.outcomes = outcomes
         self.interrupted = interrupted
@@ -34,32 +32,37 @@ class BugHunter:
         self.seconds_left = HUNT_SECONDS
         self.notes: list[str] = []
 
-    def hunt(self, lost: EntryOutcome) -> FoundBug | None:
-        """Look for a violation of any safety property of the model, by raising the parameters that were `any`."""
-        with OptionalStep("the hunt for a bug failed", self.notes.append):
-            return self._hunt(lost)
-        return None
+    def find_bugs(self) -> tuple[CheckOutcome, ...]:
+        """Hunt behind each lost proof until a violation is known. Return the outcome of the search that found it."""
+        if any(outcome.is_unexpected_violation for outcome in self.outcomes):
+            return ()
+        for lost in (outcome for outcome in self.outcomes if outcome.is_lost_proof):
+            with OptionalStep("the hunt for a bug failed", self.notes.append):
+                if (bug := self._hunt(lost)) is not None:
+                    return (bug,)
+        return ()
 
-    def _hunt(self, lost: EntryOutcome) -> FoundBug | None:
-        entry = lost.entry
+    def _hunt(self, lost: CheckOutcome) -> CheckOutcome | None:
+        """Look for a violation of any safety property of the model, by raising the parameters that were `any`."""
+        check = lost.check
         unproved = [item for item in lost.properties if not isinstance(item.verdict, Proved)]
         # A failed liveness proof has already searched small instances for a lasso.
         is_liveness = bool(unproved) and all(item.kind in TEMPORAL_KINDS for item in unproved)
-        if "any" not in entry.parameters.values() or is_liveness or self.seconds_left <= 0 or self.interrupted():
+        if "any" not in check.parameters.values() or is_liveness or self.seconds_left <= 0 or self.interrupted():
             return None
         # Imported lazily because a passing run does not need them.
         from quorate.analyses.hunt.hunt import hunt
         from quorate.compiler.build import ModelBuild
 
-        model = load_with_faults(entry.spec, entry.faults)
-        free, (point,) = expand_parameters(entry, model)
+        model = load_with_faults(check.spec, check.faults)
+        free, (point,) = check.expand_parameters(model)
         instance = model(**point)
         result = hunt(
             ModelBuild(instance),
             free,
             self._searched_values(lost),
-            properties=self._claimed_properties(entry, instance),
-            seconds=min(self.seconds_left, entry.limits.get("max_time", HUNT_SECONDS)),
+            properties=self._claimed_properties(check, instance),
+            seconds=min(self.seconds_left, check.limits.get("max_time", HUNT_SECONDS)),
             interrupted=self.interrupted,
             on_progress=self.on_progress,
         )
@@ -69,13 +72,18 @@ class BugHunter:
             self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation")
             return None
         assert result.values is not None
-        parameters = {**entry.parameters, **{name: str(value) for name, value in result.values.items()}}
+        parameters = {**check.parameters, **{name: str(value) for name, value in result.values.items()}}
         trace = result.violation.trace
         violated = () if trace is None or trace.property is None else (trace.property,)
-        check = replace(entry, engine="check", parameters=parameters, properties=violated, limits={}, pinned=())
-        return FoundBug(check, result.violation, _format_check(check))
+        search = SearchCheck(
+            check.model, parameters=parameters, faults=check.faults, origin=check.origin, properties=violated
+        )
+        outcome = build_outcome(search, result.violation, baseline_counts(result.violation))
+        return replace(
+            outcome, seconds=result.violation.seconds.total, model=lost.model, check_to_add=_format_check(search)
+        )
 
-    def _searched_values(self, lost: EntryOutcome) -> list[Mapping[str, int]]:
+    def _searched_values(self, lost: CheckOutcome) -> list[Mapping[str, int]]:
         """Return the integer parameters of each passing search of the proof's model or of a subclass."""
         assert lost.model is not None
         searched: list[Mapping[str, int]] = []
@@ -86,12 +94,12 @@ class BugHunter:
                 searched.append({**facts.numbers, **({} if facts.nodes is None else {facts.nodes: facts.size})})
         return searched
 
-    def _claimed_properties(self, proof: SuiteEntry, instance: Model) -> list[str]:
+    def _claimed_properties(self, proof: SuiteCheck, instance: Model) -> list[str]:
         """Return the safety properties that the suite expects the model to have. It may leave out false ones."""
         results = [
             item
             for outcome in self.outcomes
-            if outcome.entry.spec == proof.spec and outcome.entry.verdict != "violated"
+            if outcome.check.spec == proof.spec and outcome.check.verdict != "violated"
             for item in outcome.properties
         ]
         claimed = {item.name for item in results}
@@ -100,16 +108,16 @@ class BugHunter:
         return [prop.name for prop in declared if prop._is_provable and prop.name in claimed]
 
 
-def _format_check(entry: SuiteEntry) -> str:
+def _format_check(check: SearchCheck) -> str:
     """Return the `[[check]]` table of a search."""
     values = (
         f"{name} = {value if value.lstrip('-').isdigit() else json.dumps(value)}"
-        for name, value in entry.parameters.items()
+        for name, value in check.parameters.items()
     )
-    lines = ["[[check]]", f"model = {json.dumps(entry.model)}", f"parameters = {{ {', '.join(values)} }}"]
-    if entry.properties:
-        lines.append(f"properties = {json.dumps(entry.properties)}")
-    if entry.faults:
-        budgets = (budget.replace("=", " = ") for budget in str(entry.faults).split(","))
+    lines = ["[[check]]", f"model = {json.dumps(check.model)}", f"parameters = {{ {', '.join(values)} }}"]
+    if check.properties:
+        lines.append(f"properties = {json.dumps(check.properties)}")
+    if check.faults:
+        budgets = (budget.replace("=", " = ") for budget in str(check.faults).split(","))
         lines.append(f"faults = {{ {', '.join(budgets)} }}")
     return "\n".join([*lines, "# If this search is too large, copy the saved .trace.json to traces/ instead."])

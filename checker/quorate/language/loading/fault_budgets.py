@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.data.quantities import parse_count
 from quorate.language.loading.finder import find_model
-from quorate_reports.cli.quantities import parse_count
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -27,7 +27,7 @@ def load_with_faults(spec: str, faults: FaultBudgets | None) -> type[Model]:
     model = find_model(spec)
     if not faults:
         return model
-    from quorate import with_faults
+    from quorate.language.faults.injection import with_faults
 
     return with_faults(model, **faults)
 

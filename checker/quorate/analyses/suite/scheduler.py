@@ -6,23 +6,23 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import Any, TypeAlias
 
+from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, SuiteCheck, resolve_spec
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.runner import CheckResources, run_check
 from quorate.data.errors import Exit, QuorateError, UsageError
 from quorate.data.results import Progress
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.suite.config import SuiteEntry, resolve_spec
-from quorate_reports.commands.suite.outcome import EntryOutcome
-from quorate_reports.commands.suite.runner import run_entry
 
 SuiteProgressCallback: TypeAlias = Callable[[str, Progress | None], None]
 """A callback that receives a check's name with None at its start, then with its progress a few times per second."""
 
 
-def run_entries(
-    entries: Sequence[SuiteEntry],
+def run_checks(
+    checks: Sequence[SuiteCheck],
     workers: int,
     interrupted: Callable[[], bool],
     notify: SuiteProgressCallback = lambda name, progress: None,
-) -> Iterator[EntryOutcome]:
+) -> Iterator[CheckOutcome]:
     """Yield outcomes as checks finish. Once `interrupted`, running checks end as inconclusive and no more start.
 
     Proofs for any size run last. They are skipped if a check has found a safety violation in their model or a
@@ -30,29 +30,33 @@ def run_entries(
 
     Raises UsageError if a worker process is killed, for example because the system ran out of memory.
     """
-    proofs = [entry for entry in entries if _is_general_proof(entry)]
-    others = [entry for entry in entries if not _is_general_proof(entry)]
+    proofs = [check for check in checks if _is_general_proof(check)]
+    others = [check for check in checks if not _is_general_proof(check)]
     unsafe_models = set()
     for outcome in _run_batch(others, workers, interrupted, notify):
         if (spec := _unsafe_model(outcome)) is not None:
             unsafe_models.add(spec)
         yield outcome
-    skipped = [entry for entry in proofs if any(_is_or_extends(spec, entry.spec) for spec in unsafe_models)]
-    for entry in skipped:
+    skipped = [check for check in proofs if any(_is_or_extends(spec, check.spec) for spec in unsafe_models)]
+    for check in skipped:
         reason = "skipped, because a check found a violation in this model"
-        yield EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=(reason,), is_skipped=True)
-    yield from _run_batch([entry for entry in proofs if entry not in skipped], workers, interrupted, notify)
+        yield CheckOutcome(check, "not run", Exit.INCONCLUSIVE, 0.0, problems=(reason,), is_skipped=True)
+    yield from _run_batch([check for check in proofs if check not in skipped], workers, interrupted, notify)
 
 
-def _unsafe_model(outcome: EntryOutcome) -> str | None:
+def _unsafe_model(outcome: CheckOutcome) -> str | None:
     """Return the spec of the model in which a check found an unexpected safety violation of any kind, or None."""
     trace = outcome.counterexample
     # A scenario that has become impossible has a trace too, but violates nothing.
     if not outcome.is_unexpected_violation or outcome.exit_code == Exit.LIVENESS or outcome.verdict == "forbidden":
         return None
-    if outcome.entry.engine == "replay":
-        return None if trace is None or trace.source is None else resolve_spec(outcome.entry.folder, str(trace.source))
-    return outcome.entry.spec
+    if isinstance(outcome.check, ReplayCheck):
+        return (
+            None
+            if trace is None or trace.source is None
+            else resolve_spec(outcome.check.origin.folder, str(trace.source))
+        )
+    return outcome.check.spec
 
 
 def _is_or_extends(spec: str, base: str) -> bool:
@@ -64,42 +68,44 @@ def _is_or_extends(spec: str, base: str) -> bool:
         return False
 
 
-def _is_general_proof(entry: SuiteEntry) -> bool:
-    return entry.engine == "prove" and "any" in entry.parameters.values() and entry.verdict in (None, "proved")
+def _is_general_proof(check: SuiteCheck) -> bool:
+    return isinstance(check, ProofCheck) and "any" in check.parameters.values() and check.verdict in (None, "proved")
 
 
 def _run_batch(
-    entries: Sequence[SuiteEntry], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
-) -> Iterator[EntryOutcome]:
-    processes = min(workers, len(entries))
+    checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
+) -> Iterator[CheckOutcome]:
+    processes = min(workers, len(checks))
     if processes > 1:
-        yield from _run_in_parallel(entries, processes, workers // processes, interrupted, notify)
+        yield from _run_in_parallel(checks, processes, workers // processes, interrupted, notify)
         return
-    for entry in entries:
+    for check in checks:
         if interrupted():
-            yield _interrupted_outcome(entry)
+            yield _interrupted_outcome(check)
             continue
-        notify(entry.name, None)
-        yield run_entry(entry, interrupted, on_progress=partial(notify, entry.name), solvers=workers)
+        notify(check.name, None)
+        yield run_check(
+            check, CheckResources(solvers=workers, interrupted=interrupted, on_progress=partial(notify, check.name))
+        )
 
 
 def _run_in_parallel(
-    entries: Sequence[SuiteEntry],
+    checks: Sequence[SuiteCheck],
     processes: int,
     solvers: int,
     interrupted: Callable[[], bool],
     notify: SuiteProgressCallback,
-) -> Iterator[EntryOutcome]:
+) -> Iterator[CheckOutcome]:
     from quorate.host.pool import WorkerDied, run_jobs
     from quorate.search.limits import default_memory_limit
 
     total_memory = default_memory_limit()
     memory = None if total_memory is None else total_memory // processes
     work = partial(_run_in_worker, memory, solvers)
-    jobs = run_jobs(work, entries, processes, interrupted, lambda entry, status: notify(entry.name, status))
+    jobs = run_jobs(work, checks, processes, interrupted, lambda check, status: notify(check.name, status))
     try:
-        for entry, outcome in jobs:
-            yield _interrupted_outcome(entry) if outcome is None else outcome
+        for check, outcome in jobs:
+            yield _interrupted_outcome(check) if outcome is None else outcome
     except WorkerDied as error:
         hint = "if memory ran out, use --workers 1 or set max_memory"
         raise UsageError(f"the worker process for {error.job.name} was killed", hint=hint) from None
@@ -110,14 +116,17 @@ def _run_in_parallel(
 def _run_in_worker(
     memory: int | None,
     solvers: int,
-    entry: SuiteEntry,
+    check: SuiteCheck,
     interrupted: Callable[[], bool],
     on_progress: Callable[[Any], None],
-) -> EntryOutcome:
+) -> CheckOutcome:
     on_progress(None)
     # One thread each, because the checks already run in parallel.
-    return run_entry(entry, interrupted, memory, on_progress, threads=1, solvers=solvers)
+    return run_check(
+        check,
+        CheckResources(memory=memory, threads=1, solvers=solvers, interrupted=interrupted, on_progress=on_progress),
+    )
 
 
-def _interrupted_outcome(entry: SuiteEntry) -> EntryOutcome:
-    return EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))
+def _interrupted_outcome(check: SuiteCheck) -> CheckOutcome:
+    return CheckOutcome(check, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))

@@ -7,18 +7,18 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from quorate.analyses.prove.defaults import free_parameters
+from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, SearchCheck, SuiteCheck
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.known_violations import checks_of_correct_models
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, QuorateError
 from quorate.host.cache import default_cache_dir
+from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.property_selection import select_properties, with_selected_lemmas
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.commands.prove.defaults import free_parameters
-from quorate_reports.commands.suite.config import Suite, SuiteEntry
-from quorate_reports.commands.suite.known_violations import entries_of_correct_models
-from quorate_reports.commands.suite.outcome import EntryOutcome
-from quorate_reports.commands.suite.runner import expand_parameters
 
 InvariantKey: TypeAlias = tuple[type, str]
 """The class that defines an invariant, and its name. Subclasses share the key of an inherited invariant."""
@@ -43,14 +43,14 @@ class VacuousInvariant:
 class _CheckConfiguration:
     """The model instance of a check, with the invariants that it checks. A proof can cover further parameter values."""
 
-    entry: SuiteEntry
+    check: SuiteCheck
     model: Model
     invariants: Mapping[InvariantKey, Property]
     has_free_parameters: bool
 
 
 def find_vacuous_invariants(
-    suites: Sequence[Suite], outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool]
+    suites: Sequence[Suite], outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool]
 ) -> tuple[VacuousInvariant, ...] | None:
     """Return the invariants that are proved vacuous throughout their suite, including its big checks.
 
@@ -67,13 +67,15 @@ def find_vacuous_invariants(
 
 
 def _find_in_suite(
-    suite: Suite, outcomes: Sequence[EntryOutcome], interrupted: Callable[[], bool]
+    suite: Suite, outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool]
 ) -> list[VacuousInvariant]:
     # Imported lazily because it loads the compiler.
     from quorate.analyses.check.vacuity.compiled_invariant import compile_invariants
     from quorate.analyses.check.vacuity.validity import check_validity
 
-    configurations = [_configure(entry) for entry in entries_of_correct_models(suite) if entry.engine != "sequence"]
+    configurations = [
+        _configure(check) for check in checks_of_correct_models(suite) if isinstance(check, PropertyCheck)
+    ]
     may_fail = {key for configuration in configurations for key in _known_to_be_fallible(configuration, outcomes)}
     last_vacuous: dict[InvariantKey, _CheckConfiguration] = {}
     for configuration in configurations:
@@ -93,22 +95,22 @@ def _find_in_suite(
         if (owner, name) not in may_fail:
             label = name if uses[name] == 1 else f"{owner.__name__}.{name}"
             unless = _suggest_parameters(last.model, name, interrupted)
-            vacuous.append(VacuousInvariant(suite, last.entry.model, name, label, unless))
+            vacuous.append(VacuousInvariant(suite, last.check.model, name, label, unless))
     return vacuous
 
 
-def _configure(entry: SuiteEntry) -> _CheckConfiguration:
-    model_class = load_with_faults(entry.spec, entry.faults)
-    unbounded, points = expand_parameters(entry, model_class)
-    model = with_selected_lemmas(model_class(**points[0]), entry.properties)
-    classes = user_classes(find_model(entry.spec))
+def _configure(check: PropertyCheck) -> _CheckConfiguration:
+    model_class = load_with_faults(check.spec, check.faults)
+    unbounded, points = check.expand_parameters(model_class)
+    model = with_selected_lemmas(model_class(**points[0]), check.properties)
+    classes = user_classes(find_model(check.spec))
     invariants = {
         (_defining_class(classes, prop.name), prop.name): prop
-        for prop in select_properties(model, entry.properties or None)
+        for prop in select_properties(model, check.properties or None)
         if prop.is_any_invariant
     }
-    has_free_parameters = entry.engine == "prove" and bool(unbounded or free_parameters(model, entry.assignments))
-    return _CheckConfiguration(entry, model, invariants, has_free_parameters)
+    has_free_parameters = isinstance(check, ProofCheck) and bool(unbounded or free_parameters(model, check.assignments))
+    return _CheckConfiguration(check, model, invariants, has_free_parameters)
 
 
 def _defining_class(classes: Sequence[type], name: str) -> type:
@@ -129,13 +131,15 @@ def _declared_properties(cls: type) -> dict[str, Property]:
     return {entry.name: entry for group in groups for entry in group if isinstance(entry, Property)}
 
 
-def _known_to_be_fallible(configuration: _CheckConfiguration, outcomes: Sequence[EntryOutcome]) -> list[InvariantKey]:
+def _known_to_be_fallible(configuration: _CheckConfiguration, outcomes: Sequence[CheckOutcome]) -> list[InvariantKey]:
     """Return the invariants of a configuration for which a proof of vacuity is known to be out of reach."""
-    entry = configuration.entry
+    check = configuration.check
     passed = [
         outcome
         for outcome in outcomes
-        if outcome.entry.name == entry.name and outcome.entry.suite == entry.suite and outcome.exit_code == Exit.HOLDS
+        if outcome.check.name == check.name
+        and outcome.check.origin.suite == check.origin.suite
+        and outcome.exit_code == Exit.HOLDS
     ]
     if configuration.has_free_parameters and not any(map(_is_proof_at_fixed_values, passed)):
         return list(configuration.invariants)
@@ -143,14 +147,14 @@ def _known_to_be_fallible(configuration: _CheckConfiguration, outcomes: Sequence
     names = {
         item.name
         for outcome in passed
-        if entry.engine == "check"
+        if isinstance(check, SearchCheck)
         for item in outcome.properties
-        if item.name in entry.highlight and item.cannot_fail is None
+        if item.name in check.origin.highlight and item.cannot_fail is None
     }
     return [key for key, prop in configuration.invariants.items() if prop.name in names]
 
 
-def _is_proof_at_fixed_values(outcome: EntryOutcome) -> bool:
+def _is_proof_at_fixed_values(outcome: CheckOutcome) -> bool:
     """Return True for a proof that did not generalize over any parameter."""
     return outcome.proof is not None and not outcome.proof.unbounded and not outcome.proof.scope.free
 

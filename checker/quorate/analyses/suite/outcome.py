@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 
+from quorate.analyses.suite.checks import PropertyCheck, SearchCheck, SuiteCheck
+from quorate.analyses.suite.config_schema import SAMPLED
+from quorate.analyses.suite.model_facts import ModelFacts
+from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.data.errors import Exit, did_you_mean
 from quorate.data.proof_results import ProofResult
-from quorate.data.results import CheckResult, PropertyResult, Walks
+from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
 from quorate.language.properties.base import violates
-from quorate_reports.commands.suite.config import SuiteEntry
-from quorate_reports.commands.suite.config_schema import SAMPLED
-from quorate_reports.commands.suite.model_facts import ModelFacts
-from quorate_reports.text.step_labels import action_labels
 
 VIOLATION_CODES = (Exit.MODEL_FAULT, Exit.ASSERTION, Exit.SAFETY, Exit.DEADLOCK, Exit.LIVENESS)
 
@@ -60,35 +60,45 @@ class BaselineChanges:
 
 
 @dataclass(frozen=True)
-class EntryOutcome:
-    """The result of running one suite entry.
+class CheckOutcome:
+    """The result of running one check. `result` is that of its engine, unless the check is a replay or did not run."""
 
-    `problems` lists deviations from the expected result, and `differences` lists deviations from the baseline. `counts`
-    is None unless the entry ran a plain check without an `error`. `upgrade_note` names the corrections of Quorate that
-    may explain the differences. `proof` is the whole result of a proof. A proof `is_skipped` if a search has already
-    found a violation in its model. `check_to_add` is the `[[check]]` table of a search that the suite lacks. A
-    `warning` qualifies a passing result. `walks` has the statistics of a simulation.
-    """
-
-    entry: SuiteEntry
+    check: SuiteCheck
     verdict: str
     exit_code: Exit
-    seconds: float
+    seconds: float = 0.0
+    _: KW_ONLY
+    result: CheckResult | ProofResult | SequenceResult | None = None
+    model: ModelFacts | None = None
     counts: BaselineCounts | None = None
     counterexample: Trace | None = None
     error: str | None = None
     problems: tuple[str, ...] = ()
-    differences: tuple[str, ...] = ()
-    properties: tuple[PropertyResult, ...] = ()
-    is_interrupted: bool = False
-    upgrade_note: str | None = None
-    proof: ProofResult | None = None
-    model: ModelFacts | None = None
-    is_skipped: bool = False
-    check_to_add: str | None = None
+    """The deviations from the expected result."""
     warning: str | None = None
+    """A finding that does not make the check fail."""
+    differences: tuple[str, ...] = ()
+    """The deviations from the behavior that the baseline records."""
     changes: BaselineChanges = BaselineChanges()
-    walks: Walks | None = None
+    upgrade_note: str | None = None
+    """The corrections of Quorate that may explain the differences."""
+    is_interrupted: bool = False
+    is_skipped: bool = False
+    """True for a proof whose model is already known to be unsafe."""
+    check_to_add: str | None = None
+    """The `[[check]]` table of this search, if the hunt ran it and the suite lacks it."""
+
+    @property
+    def properties(self) -> tuple[PropertyResult, ...]:
+        return self.result.properties if isinstance(self.result, CheckResult | ProofResult) else ()
+
+    @property
+    def proof(self) -> ProofResult | None:
+        return self.result if isinstance(self.result, ProofResult) else None
+
+    @property
+    def walks(self) -> Walks | None:
+        return self.result.walks if isinstance(self.result, CheckResult) else None
 
     @property
     def is_as_expected(self) -> bool:
@@ -117,40 +127,37 @@ class EntryOutcome:
     @property
     def is_expected_violation(self) -> bool:
         """True if the check caught a broken variant or found a known violation, as the suite expects."""
-        return self.entry.verdict == "violated" and self.counterexample is not None and not self.problems
+        return self.check.verdict == "violated" and self.counterexample is not None and not self.problems
 
     @property
     def is_lost_proof(self) -> bool:
         """True if a proof that the suite expects to pass ended with neither a proof nor a counterexample."""
         is_inconclusive = self.proof is not None and isinstance(self.proof.verdict, Inconclusive)
-        return is_inconclusive and bool(self.problems) and self.has_run and self.entry.verdict != "violated"
+        return is_inconclusive and bool(self.problems) and self.has_run and self.check.verdict != "violated"
 
 
-def outcome_exit_code(outcome: EntryOutcome) -> Exit:
+def outcome_exit_code(outcome: CheckOutcome) -> Exit:
     """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
     if outcome.is_as_expected:
         return Exit.HOLDS
-    entry, trace = outcome.entry, outcome.counterexample
-    wrong_property = trace is not None and not _violates_as_expected(entry, trace, outcome.properties)
-    is_unexpected = outcome.problems and (outcome.verdict != entry.verdict or wrong_property)
+    check, trace = outcome.check, outcome.counterexample
+    wrong_property = trace is not None and not _violates_as_expected(check, trace, outcome.properties)
+    is_unexpected = outcome.problems and (outcome.verdict != check.verdict or wrong_property)
     return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
 
 
 def build_outcome(
-    entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None, model: ModelFacts | None
-) -> EntryOutcome:
-    """Compare the result of a search or a proof with what the entry expects."""
-    return EntryOutcome(
-        entry,
+    check: PropertyCheck, result: CheckResult | ProofResult, counts: BaselineCounts | None = None
+) -> CheckOutcome:
+    """Compare the result of a search, a proof or a simulation with what the check expects."""
+    return CheckOutcome(
+        check,
         result.verdict.name,
         result.exit_code,
-        0.0,
-        counts,
+        result=result,
+        counts=counts,
         counterexample=result.verdict.trace if isinstance(result.verdict, Violated) else None,
-        problems=_unmet_expectations(entry, result, counts),
-        properties=tuple(result.properties),
-        proof=result if isinstance(result, ProofResult) else None,
-        model=model,
+        problems=_unmet_expectations(check, result, counts),
     )
 
 
@@ -186,39 +193,41 @@ def _coverage_warnings(result: CheckResult) -> dict[str, str]:
     return {condition: ", ".join(sorted(warnings)) for condition, warnings in sorted(by_condition.items())}
 
 
-def _violates_as_expected(entry: SuiteEntry, trace: Trace, results: Iterable[PropertyResult]) -> bool:
-    """Return True if the entry names no property, or one that the counterexample or the `results` show violated."""
+def _violates_as_expected(check: SuiteCheck, trace: Trace, results: Iterable[PropertyResult]) -> bool:
+    """Return True if the check names no property, or one that the counterexample or the `results` show violated."""
     # Several temporal properties can fail at once, and a per-node property has several instances.
     violated = [item.name for item in results if isinstance(item.verdict, Violated)]
     names = [violation_name(trace), trace.property or trace.kind, *violated]
-    return entry.violates is None or any(map(violates(entry.violates).matches, names))
+    if not isinstance(check, PropertyCheck) or check.violates is None:
+        return True
+    return any(map(violates(check.violates).matches, names))
 
 
 def _unmet_expectations(
-    entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None
+    check: PropertyCheck, result: CheckResult | ProofResult, counts: BaselineCounts | None
 ) -> tuple[str, ...]:
-    """Describe each way in which a result deviates from what the entry expects."""
+    """Describe each way in which a result deviates from what the check expects."""
     problems = []
     name = result.verdict.name
     trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
     violated = None if trace is None else violation_name(trace)
     summary = f"{name}: {violated}" if violated else name
-    if entry.verdict is None:
+    if check.verdict is None:
         if exit_code(result.verdict) != Exit.HOLDS:
             problems.append(summary)
-    elif entry.verdict != name:
-        problems.append(f"{summary} (expected: {entry.verdict})")
+    elif check.verdict != name:
+        problems.append(f"{summary} (expected: {check.verdict})")
     if isinstance(result.verdict, Inconclusive | Vacuous) and problems:
         # The reason refers to the property only as "it", so name the property.
         names = [item.name for item in result.properties if item.verdict == result.verdict]
         needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
         problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
-    if entry.violates is not None and trace is not None and not _violates_as_expected(entry, trace, result.properties):
-        hint = did_you_mean(entry.violates, [violation_name(trace), *(item.name for item in result.properties)])
-        problems.append(f"expected a violation of {entry.violates}, but found {violated}{f'; {hint}' if hint else ''}")
-    if problems and counts is not None and counts.stopped_early:
+    if check.violates is not None and trace is not None and not _violates_as_expected(check, trace, result.properties):
+        hint = did_you_mean(check.violates, [violation_name(trace), *(item.name for item in result.properties)])
+        problems.append(f"expected a violation of {check.violates}, but found {violated}{f'; {hint}' if hint else ''}")
+    if not isinstance(check, SearchCheck) or (problems and counts is not None and counts.stopped_early):
         return tuple(problems)
-    for pin, expected in entry.pins.items():
+    for pin, expected in check.expected_counts.items():
         actual = getattr(counts, pin, None)
         if actual is not None and actual != expected:
             problems.append(f"{pin} is {actual:,} (expected: {expected:,})")

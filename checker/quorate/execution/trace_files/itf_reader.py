@@ -9,8 +9,10 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.data.trace import Data, StepData, Trace
-from quorate_reports.formats.itf import ACTION_VAR, PICKS_VAR, UNIT
-from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field, read_strings
+from quorate.execution.trace_files.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field, read_strings
+
+ACTION_VAR, PICKS_VAR = "mbt::actionTaken", "mbt::nondetPicks"
+UNIT: Mapping[str, Any] = {"#tup": []}
 
 # The encodings that other tools use for the payload of a variant that has none.
 UNIT_FORMS = (UNIT, "U_OF_UNIT", {"tag": "UNIT"}, {"tag": "UNIT", "value": UNIT})
@@ -205,3 +207,8 @@ def _is_unit_variant(value: Any, tag: str) -> bool:
 def _abbreviate(value: Any) -> str:
     text = json.dumps(value)
     return text if len(text) <= 60 else f"{text[:57]}..."
+
+
+def is_itf(data: Any) -> bool:
+    """Return True if parsed JSON looks like an ITF trace."""
+    return isinstance(data, dict) and "vars" in data and "states" in data

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
+from quorate.analyses.suite.config import Suite
 from quorate.data.errors import QuorateError
 from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
-from quorate_reports.commands.suite.config import Suite, SuiteEntry
 
 
 def mark_known_violations(suite: Suite) -> Suite:
@@ -17,29 +18,29 @@ def mark_known_violations(suite: Suite) -> Suite:
     suite also expects it to pass a search, a proof or a simulation.
     """
     models = _load_models(suite)
-    passing = {models.get(entry.spec) for entry in suite.entries if entry.expects_to_hold}
+    passing = {models.get(check.spec) for check in suite.checks if check.expects_to_hold}
 
-    def is_known(entry: SuiteEntry) -> bool:
-        model = models.get(entry.spec)
-        if entry.verdict != "violated" or model is None or model.expected is not None:
+    def is_known(check: SuiteCheck) -> bool:
+        model = models.get(check.spec)
+        if check.verdict != "violated" or model is None or model.expected is not None:
             return False
         return suite.protocol is not None or model in passing
 
-    return replace(suite, entries=tuple(replace(entry, is_known_violation=is_known(entry)) for entry in suite.entries))
+    return replace(suite, checks=tuple(replace(check, is_known_violation=is_known(check)) for check in suite.checks))
 
 
-def entries_of_correct_models(suite: Suite) -> list[SuiteEntry]:
+def checks_of_correct_models(suite: Suite) -> list[SuiteCheck]:
     """Return the checks of a marked suite, without its saved traces and any check of a broken variant."""
     models = _load_models(suite)
-    variants = {models.get(entry.spec) for entry in suite.entries if entry.is_broken_variant}
+    variants = {models.get(check.spec) for check in suite.checks if check.is_broken_variant}
     correct = {spec for spec, model in models.items() if model.expected is None and model not in variants}
-    return [entry for entry in suite.entries if entry.spec in correct]
+    return [check for check in suite.checks if check.spec in correct]
 
 
 def _load_models(suite: Suite) -> dict[str, type[Model]]:
     """Return the suite's models by spec. Different specs can name the same class."""
     models = {}
-    for spec in dict.fromkeys(entry.spec for entry in suite.entries if entry.engine != "replay"):
+    for spec in dict.fromkeys(check.spec for check in suite.checks if not isinstance(check, ReplayCheck)):
         try:
             models[spec] = find_model(spec)
         except QuorateError:

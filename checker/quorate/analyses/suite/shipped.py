@@ -7,9 +7,9 @@ from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 
+from quorate.analyses.suite.config import SUITE_FILENAME, Suite, find_suite, read_suite
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.language.loading.finder import installed_model_location, installed_model_names, split_spec
-from quorate_reports.commands.suite.config import SUITE_FILENAME, Suite, find_suite, read_suite
 
 CATALOG_FILENAME = "expected.toml"
 """The suite that covers all protocols of a package, used for those without their own `suites/NAME.toml`."""
@@ -38,12 +38,13 @@ def resolve_suite(argument: str) -> Suite:
 def read_shipped_suite(name: str) -> Suite:
     """Read the suite of a shipped protocol. Raises UsageError if its package has none."""
     path = shipped_suite_file(name)
-    entries = read_suite(path).entries
+    checks = read_suite(path).checks
     if path.name == CATALOG_FILENAME:
-        entries = tuple(entry for entry in entries if split_spec(entry.model)[0] == name)
-    if not entries:
+        checks = tuple(check for check in checks if split_spec(check.model)[0] == name)
+    if not checks:
         raise _missing_suite_error(name)
-    return Suite(path, tuple(replace(entry, with_digest=False) for entry in entries), protocol=name)
+    checks = tuple(replace(check, origin=replace(check.origin, has_baseline=False)) for check in checks)
+    return Suite(path, checks, protocol=name)
 
 
 def shipped_suite_file(name: str) -> Path:

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from quorate.data.trace import Trace
 from quorate.execution.rerun import rerun
 from quorate.execution.rerun_outcome import Rerun
-from quorate_reports.cli.faults import FaultBudgets
-from quorate_reports.cli.git_revisions import open_model
+from quorate.language.loading.fault_budgets import FaultBudgets
+from quorate.language.loading.git_revisions import open_model
 
 
 @dataclass(frozen=True)

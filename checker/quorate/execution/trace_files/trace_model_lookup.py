@@ -9,8 +9,8 @@ from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
 from quorate.host import shell
 from quorate.host.files import portable_path
+from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import installed_model_names, split_spec
-from quorate_reports.cli.faults import FaultBudgets
 
 
 def trace_source(spec: str, faults: FaultBudgets | None) -> Source:

@@ -8,31 +8,38 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from quorate.analyses.mutation.checks import CheckSetup, MutationCheck, Scenario, Search, Simulation
+from quorate.analyses.mutation.checks import CheckSetup, MutationCheck
 from quorate.analyses.mutation.mutants import Mutant, generate_mutants
+from quorate.analyses.suite.checks import (
+    CheckOrigin,
+    ProofCheck,
+    ReplayCheck,
+    SimulationCheck,
+    SuiteCheck,
+)
+from quorate.analyses.suite.config import SUITE_FILENAME, find_suite, read_suite
+from quorate.analyses.suite.known_violations import checks_of_correct_models
+from quorate.analyses.suite.preparation import prepare_suite
+from quorate.analyses.suite.scheduler import run_checks
 from quorate.data.errors import NothingCheckedError, UsageError
 from quorate.host import shell
+from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.finder import find_model, is_model_spec
 from quorate.language.loading.importer import is_user_file
-from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.commands.new.protocol_copy import LIBRARY_PKG, MODELS_PKG
-from quorate_reports.commands.suite.command import BIG_SIZE
-from quorate_reports.commands.suite.config import SUITE_FILENAME, SuiteEntry, find_suite, read_suite
-from quorate_reports.commands.suite.known_violations import entries_of_correct_models
-from quorate_reports.commands.suite.runner import expand_parameters, prepare_suite
-from quorate_reports.commands.suite.scheduler import run_entries
+
+SHIPPED_PACKAGES = ("quorate_models", "quorate_invariants")
 
 
 @dataclass(frozen=True)
 class SuiteChecks:
-    """The `checks` of the suite at `path` that run on mutants, and the entries of correct models that are `not_run`.
+    """The `checks` of the suite at `path` that run on mutants, and the checks of correct models that are `not_run`.
 
     `not_mutated` names the correct models whose own code gets no mutants.
     """
 
     path: Path
     checks: tuple[MutationCheck, ...]
-    not_run: tuple[SuiteEntry, ...]
+    not_run: tuple[SuiteCheck, ...]
     has_own_models: bool
     not_mutated: tuple[str, ...] = ()
 
@@ -60,22 +67,22 @@ def load_suite_checks(path: Path, workers: int, interrupted: Callable[[], bool])
     Raises UsageError if it does not pass, and NothingCheckedError if none of its checks could kill a mutant.
     """
     suite = prepare_suite(read_suite(path))
-    _require_passing([entry for entry in suite.entries if _runs_by_default(entry)], workers, interrupted, path)
-    correct = entries_of_correct_models(suite)
-    used = [entry for entry in correct if _runs_by_default(entry) and _runs_on_mutants(entry)]
+    _require_passing([check for check in suite.checks if _runs_by_default(check)], workers, interrupted, path)
+    correct = checks_of_correct_models(suite)
+    used = [check for check in correct if _runs_by_default(check) and _runs_on_mutants(check)]
     checks = tuple(map(_to_check, used))
     if all(check.expected is not None for check in checks):
         message = f"{path} has no passing search, scenario or simulation of a correct model"
         raise NothingCheckedError(message, hint='add a [[check]] with model = "..."')
-    traces = [entry for entry in suite.entries if entry.engine == "replay"]
-    not_run = (*(entry for entry in correct if entry not in used), *traces)
-    selected = SuiteChecks(path, checks, not_run, has_own_models=any(_is_own_model(entry.spec) for entry in used))
+    traces = [check for check in suite.checks if isinstance(check, ReplayCheck)]
+    not_run = (*(check for check in correct if check not in used), *traces)
+    selected = SuiteChecks(path, checks, not_run, has_own_models=any(_is_own_model(check.spec) for check in used))
     return replace(selected, not_mutated=_find_unmutated_models(selected, correct))
 
 
-def _find_unmutated_models(suite: SuiteChecks, entries: Sequence[SuiteEntry]) -> tuple[str, ...]:
-    """Return the models of `entries` that are skipped as installed code, or have a mutant that no passing check has."""
-    names = {entry.spec: entry.model for entry in entries}
+def _find_unmutated_models(suite: SuiteChecks, checks: Sequence[SuiteCheck]) -> tuple[str, ...]:
+    """Return the models of `checks` that are skipped as installed code, or have a mutant that no passing check has."""
+    names = {check.spec: check.model for check in checks}
     mutants = {
         spec: {(m.path.resolve(), m.edits) for m in generate_mutants(find_model(spec)) if suite.may_mutate(m)}
         for spec in names
@@ -88,46 +95,30 @@ def _find_unmutated_models(suite: SuiteChecks, entries: Sequence[SuiteEntry]) ->
     )
 
 
-def _runs_by_default(entry: SuiteEntry) -> bool:
-    return entry.engine != "prove" and entry.size != BIG_SIZE
+def _runs_by_default(check: SuiteCheck) -> bool:
+    return not isinstance(check, ProofCheck) and not check.is_big
 
 
-def _runs_on_mutants(entry: SuiteEntry) -> bool:
+def _runs_on_mutants(check: SuiteCheck) -> bool:
     # A simulation that is expected to fail can neither kill a mutant nor show equivalence.
-    return entry.engine != "simulate" or entry.expects_to_hold
+    return not isinstance(check, SimulationCheck) or check.expects_to_hold
 
 
-def _require_passing(entries: Sequence[SuiteEntry], workers: int, interrupted: Callable[[], bool], path: Path) -> None:
+def _require_passing(checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], path: Path) -> None:
     # Digests and highlights serve only the baseline and the summary.
-    plain = [replace(entry, with_digest=False, highlight=()) for entry in entries]
-    failures = [outcome for outcome in run_entries(plain, workers, interrupted) if outcome.problems]
+    plain = [replace(check, origin=CheckOrigin(folder=check.origin.folder)) for check in checks]
+    failures = [outcome for outcome in run_checks(plain, workers, interrupted) if outcome.problems]
     if interrupted():
         raise KeyboardInterrupt
     if failures:
-        first = min(failures, key=lambda outcome: plain.index(outcome.entry))
+        first = min(failures, key=lambda outcome: plain.index(outcome.check))
         hint = f"make it pass first: {shell.join_command(['quorate', 'test', str(path)])}"
-        raise UsageError(f"{path} does not pass unmutated ({first.entry.name}: {first.problems[0]})", hint=hint)
+        raise UsageError(f"{path} does not pass unmutated ({first.check.name}: {first.problems[0]})", hint=hint)
 
 
-def _to_check(entry: SuiteEntry) -> MutationCheck:
-    _, (point,) = expand_parameters(entry, load_with_faults(entry.spec, entry.faults))
-    setup = CheckSetup(entry.spec, point, entry.faults or {})
-    if entry.engine == "sequence":
-        return Scenario(setup, entry.name, entry.limits, sequence=entry.sequence, is_allowed=entry.verdict == "allowed")
-    if entry.sampling is not None:
-        return Simulation(
-            setup,
-            entry.name,
-            entry.limits,
-            walks=entry.sampling.walks,
-            depth=entry.sampling.depth,
-            seed=entry.sampling.seed,
-            properties=entry.properties,
-            deadlock=entry.deadlock,
-        )
-    assert entry.engine == "check", f"mutants cannot be checked with the engine {entry.engine}"
-    expected = None if entry.expects_to_hold else entry.verdict
-    return Search(setup, entry.name, entry.limits, expected, entry.properties, entry.deadlock, entry.reduce)
+def _to_check(check: SuiteCheck) -> MutationCheck:
+    _, (point,) = check.expand_parameters(load_with_faults(check.spec, check.faults))
+    return MutationCheck(CheckSetup(check.spec, point, check.faults or {}), check, check.name)
 
 
 def _is_own_model(spec: str) -> bool:
@@ -137,4 +128,4 @@ def _is_own_model(spec: str) -> bool:
 
 def _is_own_code(module: str, file: str) -> bool:
     # In an editable install, the shipped packages lie outside site-packages.
-    return is_user_file(file) and module.partition(".")[0] not in (MODELS_PKG, LIBRARY_PKG)
+    return is_user_file(file) and module.partition(".")[0] not in SHIPPED_PACKAGES

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from quorate.analyses.suite.config_schema import as_list
 from quorate.data.errors import UsageError, did_you_mean
-from quorate_reports.commands.suite.config_schema import as_list
 
 NOTE_KEYS = ("titles", "assumptions", "not_checked")
 

@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.corrections import describe_corrections, missing_corrections
+from quorate.analyses.suite import legacy_config
+from quorate.analyses.suite.config import read_toml
+from quorate.analyses.suite.outcome import BaselineChanges, BaselineCounts, CheckOutcome
 from quorate.data.errors import UsageError
+from quorate.data.nouns import pluralize
 from quorate.language.generated_steps import is_possible_step, removed_step_label
-from quorate_reports.commands.suite import legacy_config
-from quorate_reports.commands.suite.config import read_toml
-from quorate_reports.commands.suite.outcome import BaselineChanges, BaselineCounts, EntryOutcome
-from quorate_reports.text.wording import pluralize
 
 VERSION = 4
 VERSION_WITHOUT_CORRECTIONS = 3
@@ -111,7 +111,7 @@ def _toml_string(text: str) -> str:
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
-def with_differences(outcome: EntryOutcome, recorded: BaselineCounts | None) -> EntryOutcome:
+def with_differences(outcome: CheckOutcome, recorded: BaselineCounts | None) -> CheckOutcome:
     """Add the differences from the `recorded` result to an outcome, and the corrections that may explain them."""
     if recorded is None or outcome.counts is None:
         return outcome

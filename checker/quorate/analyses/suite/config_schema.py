@@ -7,8 +7,8 @@ from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.lenient_parsing import normalize_name
-from quorate_reports.cli.faults import FaultBudgets, parse_faults
-from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
+from quorate.data.quantities import parse_bytes, parse_count, parse_seconds
+from quorate.language.loading.fault_budgets import FaultBudgets, parse_faults
 
 SAMPLED = "sampled"
 """The verdict of a simulation that took all its walks without a violation."""

@@ -10,8 +10,8 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace, UnhandledMessage
+from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
 from quorate.host.files import portable_path, safe_file_name
-from quorate_reports.formats.legacy_traces import upgrade_legacy_metadata
 
 FORMAT_NAME = "quorate-trace"
 FORMAT_VERSION = 1

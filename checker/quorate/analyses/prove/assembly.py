@@ -1,0 +1,76 @@
+"""The assembly of a proof's result from its best attempt."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from quorate.analyses.prove.attempts import ProofAttempt
+from quorate.analyses.prove.goals import GoalSelection
+from quorate.analyses.prove.history_failures import require_total_history
+from quorate.analyses.prove.proof_cache import ProofCache
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import join_names
+from quorate.data.proof_results import ProofResult
+from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
+from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
+from quorate.data.trace import Trace
+from quorate.data.verdict import Inconclusive, Proof, Proved, Violated
+from quorate.language.generated_steps import step_labels
+from quorate.language.model import Model
+from quorate.language.properties.base import Property
+from quorate.search.verdicts import fault_result
+
+
+def assemble_result(
+    build: ModelBuild, selection: GoalSelection, best: ProofAttempt, required: Sequence[str]
+) -> ProofResult:
+    """Return the result of an attempt that had to cover all values of the `required` parameters. Cache its proofs."""
+    result = require_total_history(build.model, best.to_result(selection.goals))
+    inferred = _used_lemmas(selection, best)
+    if selection.is_cacheable:
+        proofs = {item.name: item.proof for item in result.properties if item.proof is not None}
+        ProofCache(best.build, best.build.model._meta.model_properties()).add(proofs, inferred)
+    result = _mark_instance_lemmas(result, best.build.model, required)
+    if required and best.general.unsupported_transactions:
+        hint = f"Give {join_names(required)} a value to prove the properties for that instance."
+        result = replace(result, refused=tuple(replace(diagnostic, hint=hint) for diagnostic in result.refused))
+    is_smallest = best.build is not build and not best.is_enlarged
+    return replace(result, is_smallest=is_smallest, found=inferred, step_labels=step_labels(build.model))
+
+
+def _used_lemmas(selection: GoalSelection, best: ProofAttempt) -> tuple[FoundLemma, ...]:
+    """Return the inferred lemmas that the proofs use."""
+    proofs = [proof for prop in selection.goals if (proof := best.goal_results[prop.name].proof) is not None]
+    used = {name for proof in proofs for name in proof.lemmas}
+    if proofs:
+        used |= {lemma.name for lemma in best.lemma_results if isinstance(lemma.verdict, Proved)}
+    return tuple(lemma for lemma in selection.inferred if lemma.name in used)
+
+
+def _mark_instance_lemmas(result: ProofResult, model: Model, required: Sequence[str]) -> ProofResult:
+    """Make a lemma inconclusive if it is proved for `model` but failed for all values of the `required` parameters."""
+    failed = {gap.property for gap in result.gaps} if required else set()
+    verdict = Inconclusive(ProvedForInstance(str(model), tuple(required)))
+    lemmas = tuple(
+        replace(lemma, verdict=verdict) if lemma.name in failed and isinstance(lemma.verdict, Proved) else lemma
+        for lemma in result.lemmas
+    )
+    return replace(result, lemmas=lemmas)
+
+
+def step_failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) -> ProofResult:
+    """Return the result for a model in which a step fails: a violation and no proofs."""
+    unproved = Proof("unknown", why=ReachableFailure())
+    results = [PropertyResult(p.name, p.kind, Inconclusive(ReachableFailure()), p.doc, proof=unproved) for p in goals]
+    model = build.model
+    return ProofResult(
+        model=type(model).__name__,
+        parameters=model._meta.parameter_values,
+        unbounded=(),
+        verdict=Violated(trace),
+        properties=PropertyResults((*results, fault_result(trace))),
+        lemmas=(),
+        seconds=0.0,
+        failing=model._failing,
+    )

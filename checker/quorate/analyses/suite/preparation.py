@@ -1,0 +1,85 @@
+"""The preparation of a suite for a run: one uniquely named check for each point of a parameter sweep."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.config_schema import format_parameter
+from quorate.analyses.suite.known_violations import mark_known_violations
+from quorate.data.errors import QuorateError, UsageError, did_you_mean
+from quorate.host.files import portable_path
+from quorate.language.loading.fault_budgets import load_with_faults
+from quorate.language.params import constant_to_data
+
+
+def prepare_suite(suite: Suite) -> Suite:
+    """Return a suite with its sweeps expanded and its known violations marked. Raises UsageError if it is invalid."""
+    suite = replace(suite, checks=tuple(expand_sweeps(suite.checks)))
+    validate_highlights(suite.checks)
+    return mark_known_violations(suite)
+
+
+def expand_sweeps(checks: Sequence[SuiteCheck]) -> list[SuiteCheck]:
+    """Expand parameter sweeps into uniquely named checks. A model that cannot be loaded fails later, when run."""
+    expanded: list[SuiteCheck] = []
+    for check in checks:
+        if isinstance(check, ReplayCheck):
+            expanded.append(check)
+            continue
+        try:
+            unbounded, points = check.expand_parameters(load_with_faults(check.spec, check.faults))
+        except QuorateError:
+            expanded.append(check)
+            continue
+        for point in points:
+            values = {name: format_parameter(constant_to_data(value)) for name, value in point.items()}
+            expanded.append(replace(check, parameters=values | dict.fromkeys(unbounded, "any")))
+    return disambiguate_names(expanded)
+
+
+def disambiguate_names(checks: Sequence[SuiteCheck]) -> list[SuiteCheck]:
+    """Return the checks with unique names.
+
+    Colliding names are extended by their limits, then by their folder relative to the common root, then by a number.
+    Other names stay unchanged, because baselines use them as keys.
+    """
+    folders = {str(check.origin.folder.resolve()) for check in checks}
+    root = Path(os.path.commonpath(folders)) if folders else Path()
+    suffixers: tuple[Callable[[SuiteCheck, int], str], ...] = (
+        lambda check, number: check.limit_options,
+        lambda check, number: f" in {portable_path(check.origin.folder.resolve().relative_to(root))}",
+        lambda check, number: f" ({number})" if number > 1 else "",
+    )
+    result = list(checks)
+    for suffixer in suffixers:
+        by_name: dict[str, list[int]] = {}
+        for index, check in enumerate(result):
+            by_name.setdefault(check.name, []).append(index)
+        for indices in by_name.values():
+            for number, index in enumerate(indices if len(indices) > 1 else (), start=1):
+                check = result[index]
+                result[index] = replace(check, name_suffix=check.name_suffix + suffixer(check, number))
+    return result
+
+
+def validate_highlights(checks: Sequence[SuiteCheck]) -> None:
+    """Raise UsageError if a suite's `highlight` list names a property that none of its models has."""
+    highlighted = list(dict.fromkeys(name for check in checks for name in check.origin.highlight))
+    defined: set[str] = set()
+    for check in (check for check in checks if check.origin.highlight):
+        try:
+            defined |= {prop.name for prop in check.load_instance()._meta.model_properties()}
+        except QuorateError:
+            # Running the check will report this error.
+            return
+        if defined.issuperset(highlighted):
+            return
+    for name in highlighted:
+        if name not in defined:
+            hint = did_you_mean(name, defined) or "remove it from `highlight`"
+            raise UsageError(f"{checks[0].origin.suite} highlights {name}, which none of its models has", hint=hint)

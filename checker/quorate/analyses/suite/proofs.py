@@ -1,0 +1,71 @@
+"""Execution of a suite's proofs, which have the same results as the `quorate prove` commands that reproduce them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from quorate.analyses.prove.assumptions import instance_scope
+from quorate.analyses.prove.defaults import free_parameters
+from quorate.analyses.prove.prove import prove_with_defaults
+from quorate.analyses.suite.checks import ProofCheck
+from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
+from quorate.data.nouns import pluralize
+from quorate.data.proof_results import ProofResult
+from quorate.data.trace import violation_name
+from quorate.data.verdict import Vacuous, Violated
+from quorate.language.model import Model
+
+
+def run_proof(check: ProofCheck, model: Model, interrupted: Callable[[], bool] | None, workers: int) -> CheckOutcome:
+    """Prove a model with `workers` solver processes, for all values of the parameters that are `any`.
+
+    Like the command, the proof also tries all values of the parameters that the check omits. The check requires only
+    their defaults, so a failure at other values leads to a proof at the defaults, and to a warning.
+    """
+    unbounded, _ = check.expand_parameters(type(model))
+
+    def attempt(check: ProofCheck) -> CheckOutcome:
+        result = prove_with_defaults(
+            model,
+            check.assignments,
+            unbounded=unbounded,
+            infers_lemmas=check.infers_lemmas,
+            properties=check.properties or None,
+            max_time=check.limits.get("max_time"),
+            workers=workers,
+            interrupted=interrupted,
+        )
+        return build_outcome(check, result)
+
+    general = attempt(check)
+    assert general.proof is not None
+    omitted = free_parameters(model, check.assignments)
+    failure = _failure_at_other_values(general.proof, model, omitted) if general.problems and omitted else None
+    if failure is None:
+        return general
+    values = dict(instance_scope(model).fixed)
+    defaults = {name: values[name] for name in omitted}
+    fixed = attempt(replace(check, fixed_defaults=tuple(f"{name}={value}" for name, value in defaults.items())))
+    if fixed.problems:
+        return general
+    warning = f"{check.name} passes only at its defaults ({_format_values(defaults)}): {failure}"
+    return replace(fixed, warning=warning)
+
+
+def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequence[str]) -> str | None:
+    """Describe a proof's failure if generalizing over the `omitted` parameters may be its cause."""
+    match result.verdict:
+        case Vacuous(reason):
+            return reason
+        case Violated(trace) if any(
+            trace.parameters.get(name) != model._meta.parameter_values.get(name) for name in omitted
+        ):
+            steps = pluralize(len(trace.steps) - 1, "step")
+            return f"{violation_name(trace)} fails after {steps} with {_format_values(trace.parameters)}"
+        case _:
+            return None
+
+
+def _format_values(values: Mapping[str, object]) -> str:
+    return ", ".join(f"{name}={value}" for name, value in values.items())

@@ -1,0 +1,72 @@
+"""The result of running suites."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Self
+
+from quorate.analyses.suite.answer import SuiteAnswer
+from quorate.analyses.suite.behavior import BehaviorChange
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
+from quorate.analyses.suite.vacuity import VacuousInvariant
+from quorate.data.errors import Exit, UsageError
+from quorate.data.renderer_hook import Renderable
+
+
+@dataclass(frozen=True)
+class BaselineUpdate:
+    """The result of rewriting one baseline: its number of `records`, or the `error` that left it unchanged."""
+
+    path: Path
+    records: int = 0
+    error: UsageError | None = None
+
+
+@dataclass(frozen=True, repr=False, kw_only=True)
+class SuiteResult(Renderable):
+    """The result of `run_suite`. It is truthy if `quorate test` would exit with 0.
+
+    `answer` is "verified", "broken", "undecided" or "failed". A verified run can still differ from the baseline, so use
+    `assert_verified` as a gate. `outcomes` are in suite order, followed by that of a bug that the hunt found.
+
+    `stale` names the checks that only the baseline has, `new` those that it lacks, and `left_out` counts the big checks
+    that did not run. `vacuous` lists the invariants that cannot fail, and is None if the run did not look for them.
+    """
+
+    suites: tuple[Suite, ...]
+    outcomes: tuple[CheckOutcome, ...]
+    answer: SuiteAnswer
+    stale: tuple[str, ...] = ()
+    new: tuple[str, ...] = ()
+    left_out: int = 0
+    is_partial: bool = False
+    """True if `only` left out some checks."""
+    vacuous: tuple[VacuousInvariant, ...] | None = None
+    changes: tuple[BehaviorChange, ...] = ()
+    updates: tuple[BaselineUpdate, ...] = ()
+    notes: tuple[str, ...] = ()
+    seconds: float = 0.0
+
+    @property
+    def name(self) -> str:
+        return " ".join(suite.name for suite in self.suites)
+
+    @property
+    def exit_code(self) -> Exit:
+        """The exit code of the most severe finding."""
+        codes = [outcome_exit_code(outcome) for outcome in self.outcomes]
+        codes += [Exit.VACUOUS for _ in self.stale]
+        codes += [update.error.exit_code for update in self.updates if update.error is not None]
+        return Exit.of_all(codes)
+
+    def __bool__(self) -> bool:
+        return self.exit_code is Exit.HOLDS
+
+    def assert_verified(self) -> Self:
+        """Raise AssertionError, with the report as its message, unless all checks pass and match the baseline."""
+        __tracebackhide__ = True
+        if not self:
+            raise AssertionError(str(self))
+        return self

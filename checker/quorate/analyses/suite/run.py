@@ -1,0 +1,173 @@
+"""`run_suite`: load suites, run their checks, compare the results with the baselines, and decide the answer."""
+
+from __future__ import annotations
+
+import fnmatch
+import time
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext
+from dataclasses import replace
+from pathlib import Path
+
+from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
+from quorate.analyses.suite.behavior import describe_changes
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.config import Suite, find_suite, read_suite
+from quorate.analyses.suite.hunt import BugHunter
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.preparation import prepare_suite
+from quorate.analyses.suite.result import SuiteResult
+from quorate.analyses.suite.review import SuiteBaselines
+from quorate.analyses.suite.runner import CheckResources, run_check
+from quorate.analyses.suite.scheduler import run_checks
+from quorate.analyses.suite.shipped import resolve_suite
+from quorate.analyses.suite.vacuity import find_vacuous_invariants
+from quorate.data.errors import Exit, NothingCheckedError
+from quorate.data.optional_step import OptionalStep
+from quorate.data.results import Progress
+from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.processes import default_workers
+
+
+class SuiteObserver:
+    """A receiver of a run's progress. This base class ignores it."""
+
+    def on_start(self, checks: Sequence[SuiteCheck]) -> None:
+        """Receive the checks that will run."""
+
+    def on_progress(self, name: str, progress: Progress | None) -> None:
+        """Receive None when a check starts, and then its progress a few times per second."""
+
+    def on_finished(self, outcome: CheckOutcome) -> None:
+        """Receive the outcome of a check."""
+
+    def on_checks_done(self) -> None:
+        """Stop any thread, because the remaining steps may fork."""
+
+    def on_hunt(self, activity: str) -> None:
+        """Receive the description of a search for the bug behind a lost proof."""
+
+
+def run_suite(
+    path: str | Path | Sequence[str | Path] = (),
+    *,
+    only: str | Sequence[str] = (),
+    big: bool = False,
+    update: bool = False,
+    workers: int | None = None,
+    max_time: float | None = None,
+    explain_changes: bool = True,
+    interrupted: Callable[[], bool] | None = None,
+    observer: SuiteObserver | None = None,
+) -> SuiteResult:
+    """Run a suite and compare it with its baseline, as `quorate test` does.
+
+        def test_protocol():
+            run_suite("quorate.toml").assert_verified()
+
+    `path` is a suite file, its folder, the name of a shipped protocol, or a list of these (default: the suite in the
+    working directory). `only` selects checks by patterns of their names, and `big` adds those with `size = "big"`.
+    `update` rewrites the baseline. No other file of the project is written.
+
+    `workers` checks run in parallel (default: one per CPU), each for at most `max_time` seconds. `explain_changes`
+    compares a model that differs from the baseline with its version in git. `interrupted` replaces Ctrl-C as the stop
+    signal, and `observer` receives the progress.
+
+    Raises UsageError for an invalid suite or baseline, and NothingCheckedError if no check is selected.
+    """
+    start = time.perf_counter()
+    observer = observer or SuiteObserver()
+    patterns = [only] if isinstance(only, str) else only
+    suites = load_suites([path] if isinstance(path, str | Path) else path)
+    checks = _select_checks(suites, patterns, big=big, max_time=max_time)
+    baselines = SuiteBaselines(suites, is_update=update)
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
+        outcomes = _run_checks(checks, baselines, workers or default_workers(), stopped, observer)
+        hunter = BugHunter(outcomes, stopped, observer.on_hunt)
+        outcomes += hunter.find_bugs()
+        result = SuiteResult(
+            suites=suites,
+            outcomes=outcomes,
+            answer=decide_answer(outcomes),
+            left_out=0 if patterns else sum(len(suite.checks) for suite in suites) - len(checks),
+            is_partial=bool(patterns) and len(checks) < sum(len(suite.checks) for suite in suites),
+            notes=(*_warnings(outcomes), *hunter.notes),
+        )
+        result = baselines.update(result) if update else baselines.review(result)
+        # Next to a counterexample, changes of behavior are only noise.
+        if explain_changes and result.answer is not SuiteAnswer.BROKEN:
+            result = replace(result, changes=describe_changes(outcomes, stopped))
+        if not patterns:
+            result = _with_vacuous_invariants(result, stopped)
+    return replace(result, seconds=time.perf_counter() - start)
+
+
+def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
+    """Read suites, drop duplicates and expand parameter sweeps. Raises UsageError or NothingCheckedError."""
+    requested = [resolve_suite(str(path)) for path in paths] or [read_suite(find_suite(None))]
+    suites = {suite.protocol or suite.path.resolve(): suite for suite in requested}.values()
+    for suite in suites:
+        if not suite.checks:
+            raise NothingCheckedError(f"{suite.path} has no checks", hint='add a [[check]] with model = "..."')
+    return tuple(map(prepare_suite, suites))
+
+
+def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
+    """Run one check of a loaded suite and compare it with the baseline, for a test runner with its own scheduler."""
+    baselines = SuiteBaselines([suite], is_update=False)
+    with DeferredInterrupt() as interrupted:
+        outcome = run_check(check, CheckResources(interrupted=interrupted))
+    if interrupted():
+        # The search absorbed the Ctrl-C, so pass it on.
+        raise KeyboardInterrupt
+    return baselines.compare(outcome)
+
+
+def _select_checks(
+    suites: Sequence[Suite], patterns: Sequence[str], *, big: bool, max_time: float | None
+) -> list[SuiteCheck]:
+    """Return the checks to run, with their time limit. Raises NothingCheckedError if there are none."""
+    checks = [check for suite in suites for check in suite.checks]
+    if patterns:
+        checks = [check for check in checks if any(fnmatch.fnmatchcase(check.name, pattern) for pattern in patterns)]
+    elif not big:
+        checks = [check for check in checks if not check.is_big]
+    if not checks:
+        hint = "give --only a pattern such as 'raft*', or add --all to run big checks"
+        raise NothingCheckedError(f"{' '.join(suite.name for suite in suites)} has no checks to run", hint=hint)
+    limits = {} if max_time is None else {"max_time": max_time}
+    return [replace(check, limits={**limits, **check.limits}) for check in checks]
+
+
+def _run_checks(
+    checks: Sequence[SuiteCheck],
+    baselines: SuiteBaselines,
+    workers: int,
+    interrupted: Callable[[], bool],
+    observer: SuiteObserver,
+) -> tuple[CheckOutcome, ...]:
+    """Run the checks, and return their outcomes in suite order."""
+    outcomes = {}
+    observer.on_start(checks)
+    try:
+        for outcome in run_checks(checks, workers, interrupted, observer.on_progress):
+            if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and interrupted():
+                outcome = replace(outcome, is_interrupted=True)
+            outcome = baselines.compare(outcome)
+            outcomes[outcome.check.origin.suite, outcome.check.name] = outcome
+            if outcome.has_run:
+                observer.on_finished(outcome)
+    finally:
+        observer.on_checks_done()
+    return tuple(outcomes[check.origin.suite, check.name] for check in checks)
+
+
+def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
+    return [outcome.warning for outcome in outcomes if outcome.warning is not None]
+
+
+def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:
+    errors: list[str] = []
+    with OptionalStep("the search for invariants that cannot fail did not finish", errors.append):
+        return replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
+    return replace(result, notes=(*result.notes, *errors))

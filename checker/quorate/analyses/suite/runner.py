@@ -1,0 +1,168 @@
+"""Execution of one check of a suite: a search, a proof, a simulation, a scenario or the replay of a saved trace."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from quorate.analyses.check.check import check as search
+from quorate.analyses.check.vacuity.vacuity import vacuous_invariants, with_vacuity
+from quorate.analyses.corrections import correction_names
+from quorate.analyses.simulate.simulate import simulate
+from quorate.analyses.suite.checks import (
+    ProofCheck,
+    ReplayCheck,
+    ScenarioCheck,
+    SearchCheck,
+    SimulationCheck,
+    SuiteCheck,
+    model_file,
+    resolve_spec,
+)
+from quorate.analyses.suite.config_schema import SAMPLED
+from quorate.analyses.suite.model_facts import describe_model
+from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
+from quorate.analyses.suite.step_sequence import follow_sequence
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import NOTHING_CHECKED, Exit, QuorateError, UsageError
+from quorate.data.results import Progress, PropertyResults
+from quorate.data.trace import TEMPORAL_KINDS
+from quorate.data.verdict import Inconclusive
+from quorate.execution.rerun_outcome import Still
+from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.replay import replay_saved_trace
+from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
+from quorate.language.model import Model
+
+
+@dataclass(frozen=True, kw_only=True)
+class CheckResources:
+    """A check's share of the machine, and its callbacks. None selects the defaults of `quorate.check`."""
+
+    memory: int | None = None
+    threads: int | None = None
+    solvers: int = 1
+    interrupted: Callable[[], bool] | None = None
+    on_progress: Callable[[Progress], None] | None = None
+
+    def search_options(self, check: SuiteCheck) -> dict[str, Any]:
+        """Return the arguments of a search. The check's own limits take precedence."""
+        callbacks = {"interrupted": self.interrupted, "on_progress": self.on_progress}
+        return {"max_memory": self.memory, "threads": self.threads, **callbacks, **check.limits}
+
+
+def run_check(check: SuiteCheck, resources: CheckResources | None = None) -> CheckOutcome:
+    """Load a check's model and run the check. An error in the model or the check becomes its outcome."""
+    start = time.perf_counter()
+    try:
+        if isinstance(check, ReplayCheck):
+            outcome = _replay_trace(check)
+        else:
+            model = check.load_instance()
+            outcome = run_on_build(check, ModelBuild(model), resources or CheckResources())
+            outcome = replace(outcome, model=describe_model(check, model))
+    except QuorateError as error:
+        lines = [diagnostic.render() for diagnostic in getattr(error, "diagnostics", ())] or [error.message]
+        details = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
+        outcome = CheckOutcome(check, "error", error.exit_code, error=details, problems=(error.message,))
+    return replace(outcome, seconds=time.perf_counter() - start)
+
+
+def run_on_build(check: SuiteCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
+    """Run a check on a loaded model, such as a mutant, and compare its result with the expectation."""
+    match check:
+        case SearchCheck():
+            return _run_search(check, build, resources)
+        case ProofCheck():
+            # Imported lazily because it loads z3.
+            from quorate.analyses.suite.proofs import run_proof
+
+            return run_proof(check, build.model, resources.interrupted, resources.solvers)
+        case SimulationCheck():
+            return _run_simulation(check, build, resources)
+        case ScenarioCheck():
+            return _run_scenario(check, build.model, resources)
+    raise AssertionError(f"a {type(check).__name__} does not run on a model")
+
+
+def _run_search(check: SearchCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
+    build = build.with_selected_lemmas(check.properties)
+    result = search(
+        build,
+        properties=check.properties or None,
+        deadlock=check.deadlock,
+        with_digest=check.origin.has_baseline and not check.reduce,
+        reduce=check.reduce,
+        **resources.search_options(check),
+    )
+    highlighted = [item.name for item in result.properties if item.name in check.origin.highlight]
+    if highlighted and result:
+        interrupted = resources.interrupted or (lambda: False)
+        result = with_vacuity(result, vacuous_invariants(build, highlighted, suggest=False, interrupted=interrupted))
+    return build_outcome(check, result, replace(baseline_counts(result), corrections=correction_names(build.model)))
+
+
+def _run_simulation(check: SimulationCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
+    """Take the check's random walks. A simulation that `max_time` or Ctrl-C cuts short stays inconclusive."""
+    result = simulate(
+        build,
+        properties=check.properties or None,
+        seed=check.seed,
+        depth=check.depth,
+        walks=check.walks,
+        max_time=check.limits.get("max_time"),
+        deadlock=check.deadlock,
+        interrupted=resources.interrupted,
+        threads=resources.threads,
+    )
+    assert result.walks is not None
+    # Walks do not check temporal properties, so the summary must not count them.
+    checked = PropertyResults(item for item in result.properties if item.kind not in TEMPORAL_KINDS)
+    outcome = build_outcome(check, replace(result, properties=checked))
+    is_clean = isinstance(result.verdict, Inconclusive) and result.verdict.cause == "walks"
+    if not is_clean or result.walks.count < check.walks:
+        return outcome
+    problems = () if check.verdict in (None, SAMPLED) else (f"{SAMPLED} (expected: {check.verdict})",)
+    return replace(outcome, verdict=SAMPLED, exit_code=Exit.HOLDS, problems=problems)
+
+
+def _run_scenario(check: ScenarioCheck, model: Model, resources: CheckResources) -> CheckOutcome:
+    result = follow_sequence(model, check.sequence, **resources.search_options(check))
+    # The attempt holds values of the model's own classes, which a worker cannot send to its parent.
+    outcome = partial(CheckOutcome, check, result=replace(result, nearest_attempt=None))
+    step = f"step {result.steps + 1}, {result.blocked},"
+    if result.stopped is not None:
+        reason = f"{result.stopped.reason}, and {step} was not reached"
+        return outcome(result.stopped.name, Exit.INCONCLUSIVE, problems=(reason,))
+    verdict = "allowed" if result.is_possible else "forbidden"
+    if verdict == check.verdict == "forbidden" and not result.is_forbidden:
+        reason = f"{NOTHING_CHECKED}: {step} cannot happen, so the last step was never tested"
+        return outcome("vacuous", Exit.VACUOUS, problems=(reason,))
+    if verdict == check.verdict:
+        return outcome(verdict, Exit.HOLDS)
+    problems = ["the forbidden sequence can happen" if result.is_possible else f"{step} cannot happen"]
+    if result.nearest_attempt is not None and result.nearest_attempt.blocked is not None:
+        problems.append(f"{result.nearest_attempt} is blocked: {result.nearest_attempt.blocked.line()}")
+    return outcome(verdict, Exit.SAFETY, counterexample=result.trace, problems=tuple(problems))
+
+
+def _replay_trace(check: ReplayCheck) -> CheckOutcome:
+    """Replay a saved trace as a regression test: a fixed bug must stay fixed, and a witness must stay valid."""
+    path = check.origin.folder / check.model
+    trace = read_trace(path)
+    spec = None
+    if trace.source is not None and not is_shipped_model(trace.source):
+        spec = resolve_spec(check.origin.folder, str(trace.source))
+        if model_file(spec) not in check.allowed_files:
+            message = f"{path} is a trace of {trace.source}, which the suite does not list"
+            raise UsageError(message, hint="add a [[check]] for that model")
+    rerun = replay_saved_trace(trace, *resolve_trace_model(trace, spec, None, hint="quorate check MODEL")).result
+    outcome = CheckOutcome(check, rerun.outcome.name, rerun.exit_code)
+    if rerun.exit_code == Exit.HOLDS:
+        return outcome
+    if isinstance(rerun.outcome, Still):
+        return replace(outcome, counterexample=rerun.outcome.trace, problems=("the saved failure still reproduces",))
+    return replace(outcome, problems=(f"{rerun.outcome.name}: {rerun.outcome.reason}",))

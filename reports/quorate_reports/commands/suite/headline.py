@@ -1,0 +1,68 @@
+"""The headline of a suite's report: the answer, with its reason."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import assert_never
+
+from quorate.analyses.suite.answer import SuiteAnswer
+from quorate.analyses.suite.checks import ScenarioCheck
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.result import SuiteResult
+from quorate.data.errors import Exit, join_names
+from quorate.data.nouns import pluralize
+from quorate_reports.text.console import BAD, GOOD, WARN
+from quorate_reports.text.values import printable
+from quorate_reports.text.wording import failure_label
+
+
+def format_suite_headline(result: SuiteResult) -> str:
+    return printable(f"{result.answer.capitalize()}: {_reason(result)}")
+
+
+def headline_style(result: SuiteResult) -> str:
+    return {SuiteAnswer.VERIFIED: GOOD, SuiteAnswer.UNDECIDED: WARN}.get(result.answer, BAD)
+
+
+def _reason(result: SuiteResult) -> str:
+    failures = [outcome for outcome in result.outcomes if outcome.problems]
+    match result.answer:
+        case SuiteAnswer.BROKEN:
+            return _describe_violations([outcome for outcome in failures if outcome.is_unexpected_violation])
+        case SuiteAnswer.UNDECIDED:
+            return f"no violation was found, but {_describe_open_checks(failures)}"
+        case SuiteAnswer.FAILED:
+            if errors := sum(outcome.error is not None for outcome in failures):
+                return f"{pluralize(errors, 'check')} could not run"
+            return f"{pluralize(len(failures), 'check')} did not have the expected result"
+        case SuiteAnswer.VERIFIED:
+            caveat = _caveat(result)
+            return "every verdict is as expected" + (f", but {caveat}" if caveat else "")
+        case _:
+            assert_never(result.answer)
+
+
+def _describe_violations(violations: Sequence[CheckOutcome]) -> str:
+    traces = [outcome.counterexample for outcome in violations if not isinstance(outcome.check, ScenarioCheck)]
+    labels = sorted({failure_label(trace) for trace in traces if trace is not None})
+    if not labels:
+        return f"{pluralize(len(violations), 'scenario')} failed"
+    return f"found {'a counterexample' if len(labels) == 1 else 'counterexamples'} ({join_names(labels)})"
+
+
+def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
+    if lost := sum(outcome.is_lost_proof for outcome in failures):
+        return "a proof does not pass" if lost == 1 else f"{lost} proofs do not pass"
+    unfinished = sum(outcome.exit_code == Exit.INCONCLUSIVE for outcome in failures)
+    return f"{pluralize(unfinished, 'check')} did not finish"
+
+
+def _caveat(result: SuiteResult) -> str | None:
+    if any(outcome.differences for outcome in result.outcomes):
+        return "the behavior changed"
+    if result.stale:
+        return "the suite lacks checks that the baseline has"
+    passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]
+    if passed and all(outcome.is_sampled for outcome in passed):
+        return "the behavior was only sampled"
+    return None
