@@ -8,7 +8,7 @@ from pathlib import Path
 
 from quorate.analyses.suite.checks import ProofCheck, SearchCheck, SuiteCheck
 from quorate.analyses.suite.model_facts import describe_model
-from quorate.analyses.suite.preparation import expand_sweeps
+from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.nouns import is_abbreviation, plural_node_noun, pluralize
 from quorate.language.loading.finder import find_model
@@ -35,7 +35,7 @@ def index_text() -> str:
 def _row(item: ShippedModel) -> str:
     passing = [
         check
-        for check in expand_sweeps(read_shipped_suite(item.name).checks)
+        for check in prepare_suite(read_shipped_suite(item.name)).checks
         if check.verdict in ("holds", "holds within bounds", "proved") and find_model(check.spec).expected is None
     ]
     searches = [check for check in passing if isinstance(check, SearchCheck) and not check.is_big]
@@ -60,7 +60,7 @@ def _searched(searches: Sequence[SuiteCheck]) -> str:
         instance = check.load_instance()
         facts = describe_model(check, instance)
         if facts.nodes is not None:
-            sizes.setdefault(facts.nodes, set()).add(facts.size)
+            sizes.setdefault(facts.nodes, set()).add(facts.values[facts.nodes])
         properties = instance._meta.model_properties()
         liveness = {prop.name.partition("(")[0] for prop in properties if prop.kind in LIVENESS_KINDS}
         has_liveness |= bool(liveness.intersection(check.properties or liveness))

@@ -9,7 +9,6 @@ import pytest
 
 from quorate import check
 from quorate.analyses.suite.checks import ProofCheck
-from quorate.analyses.suite.preparation import expand_sweeps
 from quorate.analyses.suite.runner import CheckResources, run_check
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
@@ -82,7 +81,7 @@ def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
 
 # test_raft_full_proof.py runs the proofs.
 SUITE = [
-    pytest.param(entry, id=entry.name, marks=pytest.mark.slow if position % 8 == 0 else pytest.mark.full)
+    pytest.param(entry, id=entry.label, marks=pytest.mark.slow if position % 8 == 0 else pytest.mark.full)
     for position, entry in enumerate(read_shipped_suite("raft-full").checks)
     if not isinstance(entry, ProofCheck)
 ]
@@ -90,8 +89,7 @@ SUITE = [
 
 @pytest.mark.parametrize("entry", SUITE)
 def test_check_of_the_suite_has_its_expected_result(entry):
-    [expanded] = expand_sweeps([entry])
-    outcome = run_check(expanded, CheckResources(threads=1))
+    outcome = run_check(entry, CheckResources(threads=1))
     assert outcome.is_as_expected, outcome.problems or outcome.error
 
 

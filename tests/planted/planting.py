@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.analyses.suite.checks import CheckOrigin, ProofCheck
+from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.runner import CheckResources
 
 BUGS = Path(__file__).parent / "bugs"
@@ -79,11 +80,10 @@ def findings(edit):
 def _run_suite(wanted, only):
     """Run the check `only` of the current folder's suite, or else all but its proofs until `wanted` is violated."""
     from quorate.analyses.suite.config import read_suite
-    from quorate.analyses.suite.preparation import expand_sweeps
     from quorate.analyses.suite.runner import run_check
     from quorate.data.trace import violation_name
 
-    checks = expand_sweeps(read_suite(Path("quorate.toml").resolve()).checks)
+    checks = prepare_suite(read_suite(Path("quorate.toml").resolve())).checks
     checks = [check for check in checks if not isinstance(check, ProofCheck) and only in ("", check.name)]
     assert checks, f"the suite has no check {only}"
     found = {"violations": {}, "problems": []}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True)
@@ -39,6 +39,8 @@ class ProofScope:
     free: tuple[ParameterRange, ...] = ()
     fixed: tuple[tuple[str, int], ...] = ()
     conditions: tuple[str, ...] = ()
+    capped: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    """The free parameters that are limited by more than lower bounds and relations to other free parameters."""
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -56,5 +58,5 @@ class ProofScope:
 
     @property
     def is_any_size(self) -> bool:
-        """True if the proof covers all values of every integer parameter."""
-        return bool(self.free) and not self.fixed and not self.is_restricted
+        """True if the proof covers all values of every integer parameter, and one of these is a number of nodes."""
+        return any(entry.is_node_count for entry in self.free) and not self.fixed and not self.is_restricted

@@ -18,12 +18,8 @@ Result = TypeVar("Result")
 POLL_SECONDS = 0.2
 
 
-class WorkerDied(Exception):  # noqa: N818 - an event, which the caller turns into an error
-    """The exception for a worker process that exited without returning a result for `job`."""
-
-    def __init__(self, job: Any) -> None:
-        super().__init__()
-        self.job = job
+class WorkerDied:
+    """The result of a job whose worker process exited or was killed."""
 
 
 def run_jobs(
@@ -32,20 +28,15 @@ def run_jobs(
     workers: int,
     interrupted: Callable[[], bool],
     on_progress: Callable[[Job, Any], None],
-) -> Generator[tuple[Job, Result | None], None, None]:
+) -> Generator[tuple[Job, Result | WorkerDied | None], None, None]:
     """Run `work(job, interrupted, report_progress)` for each job, and yield (job, result) in completion order.
 
-    After an interruption, running jobs are signaled to stop, and unstarted jobs are yielded with None. Raise WorkerDied
-    if a worker exits, and re-raise errors from `work` as `start_child` describes.
+    After an interruption, running jobs are signaled to stop, and unstarted jobs are yielded with None. A worker that
+    dies is replaced. Re-raise errors from `work` as `start_child` describes.
     """
     waiting, running, is_stopping = deque(jobs), dict[Connection, Job](), False
     with ExitStack() as stack:
-        idle = []
-        for _ in range(min(workers, len(jobs))):
-            # A forked worker would inherit the redirected output and the locks of a live progress display.
-            process, pipe = start_child(_worker_loop, work, gc.get_threshold(), may_fork=False)
-            stack.callback(stop_child, process, pipe)
-            idle.append(pipe)
+        idle = [_start_worker(work, stack) for _ in range(min(workers, len(jobs)))]
         while waiting or running:
             if not is_stopping and interrupted():
                 is_stopping = True
@@ -53,18 +44,26 @@ def run_jobs(
                     _send(pipe, None)
                 while waiting:
                     yield waiting.popleft(), None
-            while waiting and idle:
-                pipe = idle.pop()
+            while waiting and len(running) < workers:
+                pipe = idle.pop() if idle else _start_worker(work, stack)
                 running[pipe] = waiting.popleft()
                 _send(pipe, running[pipe])
             ready = wait(list(running), POLL_SECONDS) if running else []
             for pipe in [pipe for pipe in running if pipe in ready]:
-                is_result, value = _receive(pipe, running[pipe])
+                is_result, value = _receive(pipe)
                 if is_result:
-                    idle.append(pipe)
+                    if not isinstance(value, WorkerDied):
+                        idle.append(pipe)
                     yield running.pop(pipe), value
                 else:
                     on_progress(running[pipe], value)
+
+
+def _start_worker(work: Callable[..., Any], stack: ExitStack) -> Connection:
+    # A forked worker would inherit the redirected output and the locks of a live progress display.
+    process, pipe = start_child(_worker_loop, work, gc.get_threshold(), may_fork=False)
+    stack.callback(stop_child, process, pipe)
+    return pipe
 
 
 def _send(pipe: Connection, message: Any) -> None:
@@ -73,11 +72,11 @@ def _send(pipe: Connection, message: Any) -> None:
         pipe.send(message)
 
 
-def _receive(pipe: Connection, job: Any) -> tuple[bool, Any]:
+def _receive(pipe: Connection) -> tuple[bool, Any]:
     try:
         message = pipe.recv()
     except (EOFError, OSError):
-        raise WorkerDied(job) from None
+        return True, WorkerDied()
     if isinstance(message, QuorateError):
         raise message
     is_result, value = message

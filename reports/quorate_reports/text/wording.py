@@ -93,7 +93,12 @@ def format_assumptions(proofs: Iterable[Proof | None], *, brief: bool = False) -
     """Return the suffix that qualifies "proved": ` within the bounds, assuming no step fails`."""
     present = [proof for proof in proofs if proof is not None]
     kinds = {kind for proof in present for kind in proof.possible_failures}
-    bounds = (", in bounds" if brief else " within the bounds") if any(proof.bounds for proof in present) else ""
+    return format_proof_caveats(kinds, is_bounded=any(proof.bounds for proof in present), brief=brief)
+
+
+def format_proof_caveats(kinds: set[str], *, is_bounded: bool, brief: bool = False) -> str:
+    """Return the suffix for a proof that assumes the absence of these `kinds` of step failure."""
+    bounds = (", in bounds" if brief else " within the bounds") if is_bounded else ""
     if kinds == {"capacity"}:
         return bounds + (", in capacity" if brief else ", assuming no capacity is exceeded")
     return bounds + (f", {'if' if brief else 'assuming'} no step fails" if kinds else "")

@@ -95,10 +95,13 @@ def test_an_interrupted_pool_stops_the_running_job_and_starts_no_other():
     assert reports == [("first", "begun")]
 
 
-def test_a_pool_names_the_job_whose_worker_died():
-    with pytest.raises(WorkerDied) as caught:
-        list(run_jobs(lambda *_: os._exit(1), ["fatal"], 1, lambda: False, print))
-    assert caught.value.job == "fatal"
+def test_a_pool_replaces_a_worker_that_died():
+    def work(job, *_):
+        return os._exit(1) if job == "fatal" else "done"
+
+    results = dict(run_jobs(work, ["fatal", "next"], 1, lambda: False, print))
+    assert isinstance(results["fatal"], WorkerDied)
+    assert results["next"] == "done"
 
 
 @pytest.mark.slow

@@ -186,4 +186,4 @@ def _proof_to_json(proof: Proof) -> dict[str, Any]:
 def _scope_from_json(data: dict[str, Any]) -> ProofScope:
     free = tuple(ParameterRange(**entry) for entry in data["free"])
     fixed = tuple((name, value) for name, value in data["fixed"])
-    return ProofScope(free, fixed, tuple(data["conditions"]))
+    return ProofScope(free, fixed, tuple(data["conditions"]), tuple(data.get("capped", ())))

@@ -1,52 +1,92 @@
-"""Reading, writing and comparing baselines (`quorate.lock`), the recorded results of a suite's checks."""
+"""Reading and writing of baselines (`quorate.lock`), the recorded results of a suite's checks."""
 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
-from itertools import zip_longest
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.corrections import describe_corrections, missing_corrections
 from quorate.analyses.suite import legacy_config
-from quorate.analyses.suite.config import read_toml
-from quorate.analyses.suite.outcome import BaselineChanges, BaselineCounts, CheckOutcome
+from quorate.analyses.suite.claim_tables import DefinitionTable, claims_to_tables, parse_claims
+from quorate.analyses.suite.claims import SuiteClaim
+from quorate.analyses.suite.config import parse_toml
+from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
-from quorate.data.nouns import pluralize
-from quorate.language.generated_steps import is_possible_step, removed_step_label
+from quorate.host.input import read_input_text
 
-VERSION = 4
-VERSION_WITHOUT_CORRECTIONS = 3
-"""The version of a baseline in which no check lists `corrections`, so that Quorate 1.0.0 can still read it."""
-MAX_LISTED_DEPTHS = 3
-"""The number of BFS depths with a changed state count that are reported individually."""
-REGENERATE_HINT = "run `quorate test --update` to regenerate it"
+VERSION = 5
+HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
+CONFLICT = re.compile(r"^<{7}[^\n]*\n(.*?)(?:^\|{7}.*?)?^={7}\s*?\n(.*?)^>{7}[^\n]*\n?", re.DOTALL | re.MULTILINE)
+"""A merge conflict, with the text of each side."""
+REGENERATE_HINT = "run `quorate test --update --all` to regenerate it"
 COUNT_FIELDS = ("generated", "distinct", "depth", "terminal", "cut")
 
 
-def read_baseline(path: Path) -> dict[str, BaselineCounts]:
-    """Return the recorded counts by check name, or {} if the file is missing. Raises UsageError if it is invalid."""
+@dataclass(frozen=True)
+class CheckRecord:
+    """The record of one check. Only a search has `counts`, and `claims` is None in a record from before version 5."""
+
+    counts: BaselineCounts | None = None
+    claims: tuple[SuiteClaim, ...] | None = None
+    variables: tuple[str, ...] = ()
+    """The model's state variables in declaration order, by which a renamed one is recognized."""
+    title: str = ""
+
+
+@dataclass(frozen=True)
+class Baseline:
+    """The `records` of a suite by check name. `conflicts` names those that an unresolved merge has left ambiguous."""
+
+    records: Mapping[str, CheckRecord] = field(default_factory=dict)
+    version: int | None = None
+    """None if there is no file."""
+    conflicts: tuple[str, ...] = ()
+
+
+def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
+    """Read a baseline, which is empty if its file is missing. Raises UsageError if it is invalid."""
     if not path.exists():
-        return {}
+        return Baseline()
     try:
-        data = read_toml(path)
+        text = read_input_text(path)
+        if not CONFLICT.search(text):
+            return _parse_baseline(text, path)
+        if not allows_conflicts:
+            raise UsageError(f"{path} has an unresolved merge conflict")
+        ours, theirs = (_parse_baseline(CONFLICT.sub(side, text), path) for side in (r"\1", r"\2"))
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
+    conflicts = tuple(name for name, record in ours.records.items() if theirs.records.get(name, record) != record)
+    return Baseline({**theirs.records, **ours.records}, ours.version, conflicts)
+
+
+def _parse_baseline(text: str, path: Path) -> Baseline:
+    data = parse_toml(text, path)
     version = data.get("version")
-    if version not in (legacy_config.VERSION, VERSION_WITHOUT_CORRECTIONS, VERSION):
-        message = f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} to {VERSION}"
-        raise UsageError(message, hint=REGENERATE_HINT)
+    if version not in range(legacy_config.VERSION, VERSION + 1):
+        raise UsageError(
+            f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} to {VERSION}"
+        )
     try:
-        checks = data.get("check", [])
-        checks = map(legacy_config.upgrade_baseline_entry, checks) if version == legacy_config.VERSION else checks
-        return {entry["name"]: _parse_counts(entry) for entry in checks}
+        tables = data.get("check", [])
+        tables = map(legacy_config.upgrade_baseline_entry, tables) if version == legacy_config.VERSION else tables
+        return Baseline({table["name"]: _parse_record(table, data.get("definitions", {})) for table in tables}, version)
     except KeyError as error:
-        problem = f"a check lacks the key {error.args[0]}"
+        problem = f"the key {error.args[0]} is missing"
     except (AttributeError, TypeError, ValueError):
         problem = "a value has the wrong type"
-    raise UsageError(f"{path} is damaged: {problem}", hint=REGENERATE_HINT)
+    raise UsageError(f"{path} is damaged: {problem}")
+
+
+def _parse_record(table: Mapping[str, Any], definitions: Mapping[str, str]) -> CheckRecord:
+    if "claims" not in table and "variables" not in table:
+        return CheckRecord(_parse_counts(table))
+    counts = _parse_counts(table) if "verdict" in table or "digest" in table else None
+    claims = parse_claims(table["claims"], definitions)
+    return CheckRecord(counts, claims, tuple(table["variables"].split()), str(table.get("title", "")))
 
 
 def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
@@ -67,23 +107,41 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
     )
 
 
-def format_baseline(baseline: Mapping[str, BaselineCounts]) -> str:
+def format_baseline(records: Mapping[str, CheckRecord]) -> str:
     """Serialize a baseline as diff-friendly TOML, sorted by check name and with one value per line."""
-    parts = ["# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code.\n"]
-    has_corrections = any(counts.corrections for counts in baseline.values())
-    parts.append(f"version = {VERSION if has_corrections else VERSION_WITHOUT_CORRECTIONS}\n")
-    for name in sorted(baseline):
-        parts += ["\n[[check]]\n", *(f"{line}\n" for line in _format_check(name, baseline[name]))]
-    return "".join(parts)
+    definitions = DefinitionTable()
+    lines = [HEADER, f"version = {VERSION}"]
+    for name in sorted(records):
+        lines += ["", "[[check]]", f"name = {_toml_string(name)}", *_format_record(records[name], definitions)]
+    lines += [
+        "",
+        "# The fingerprint of each property and assumption, and the variables that it reads.",
+        "[definitions]",
+    ]
+    lines += [f"{_toml_string(key)} = {_toml_string(value)}" for key, value in sorted(definitions.entries.items())]
+    return "\n".join([*lines, ""])
 
 
-def _format_check(name: str, counts: BaselineCounts) -> Iterator[str]:
+def _format_record(record: CheckRecord, definitions: DefinitionTable) -> Iterator[str]:
+    if record.title:
+        yield f"title = {_toml_string(record.title)}"
+    if record.claims is not None:
+        yield f"variables = {_toml_string(' '.join(record.variables))}"
+    if record.claims == ():
+        yield "claims = []"
+    if record.counts is not None:
+        yield from _format_counts(record.counts)
+    for table in claims_to_tables(record.claims or (), definitions):
+        yield "[[check.claims]]"
+        yield from (f"{key} = {_toml_value(value)}" for key, value in table.items())
+
+
+def _format_counts(counts: BaselineCounts) -> Iterator[str]:
     if counts.is_reduced:
         # The counts depend on the rules that this version of z3 proves.
         counts = replace(
             counts, generated=0, distinct=0, depth=0, terminal=0, cut=0, levels=(), actions={}, coverage={}
         )
-    yield f"name = {_toml_string(name)}"
     yield f"verdict = {_toml_string(counts.verdict)}"
     if counts.property is not None:
         yield f"property = {_toml_string(counts.property)}"
@@ -106,143 +164,14 @@ def _format_check(name: str, counts: BaselineCounts) -> Iterator[str]:
         yield f"{_toml_string(condition)} = {_toml_string(warning)}"
 
 
+def _toml_value(value: Any) -> str:
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{_toml_string(key)} = {_toml_value(item)}" for key, item in value.items()) + "}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_toml_value, value))}]"
+    return _toml_string(value) if isinstance(value, str) else json.dumps(value)
+
+
 def _toml_string(text: str) -> str:
     """Quote `text` for TOML, which shares JSON's escapes except for surrogate pairs and also requires escaping DEL."""
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
-
-
-def with_differences(outcome: CheckOutcome, recorded: BaselineCounts | None) -> CheckOutcome:
-    """Add the differences from the `recorded` result to an outcome, and the corrections that may explain them."""
-    if recorded is None or outcome.counts is None:
-        return outcome
-    differences = compare_with_baseline(recorded, outcome.counts)
-    corrections = missing_corrections(outcome.counts.corrections, recorded.corrections)
-    note = None
-    if differences and corrections:
-        # A baseline has no fingerprint of the model, so it cannot tell an edit from an upgrade.
-        note = (
-            "an earlier release wrote this baseline; if you did not edit the model, the cause is the upgrade: "
-            f"{describe_corrections(corrections)}"
-        )
-    changes = _changes_without_counts(recorded, outcome.counts) if differences else BaselineChanges()
-    return replace(outcome, differences=differences, changes=changes, upgrade_note=note)
-
-
-def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str, ...]:
-    """Describe how a result differs from the baseline, most important first.
-
-    Counts are compared only between complete searches. Coverage and the number of pruned steps depend on how conditions
-    are written, so they only accompany a change in the states or steps.
-    """
-    changes = list(_diff_verdict(old, new))
-    if not _are_complete(old, new):
-        return tuple(changes)
-    changes += _diff_properties(old, new)
-    if new.is_reduced:
-        return tuple(changes)
-    changes += _diff_actions(old, new)
-    changes += [f"action {name}: {_format_delta(*steps, 'step')}" for name, steps in _recounted_actions(old, new)]
-    changes += _diff_states_per_depth(old, new)
-    for name, noun in (("terminal", "terminal state"), ("generated", "generated step")):
-        if getattr(old, name) != getattr(new, name):
-            changes.append(_format_delta(getattr(old, name), getattr(new, name), noun))
-    if not changes and old.digest and old.digest != new.digest:
-        changes.append("the reachable states changed, although their number at each depth did not")
-    if not changes:
-        return ()
-    if old.cut != new.cut:
-        changes.append(_format_delta(old.cut, new.cut, "pruned step"))
-    return (*changes, *_diff_coverage(old, new))
-
-
-def _changes_without_counts(old: BaselineCounts, new: BaselineCounts) -> BaselineChanges:
-    facts = list(_diff_verdict(old, new))
-    if not _are_complete(old, new):
-        return BaselineChanges(tuple(facts))
-    facts += _diff_properties(old, new)
-    if new.is_reduced:
-        return BaselineChanges(tuple(facts))
-    return BaselineChanges((*facts, *_diff_actions(old, new)), tuple(name for name, _ in _recounted_actions(old, new)))
-
-
-def _are_complete(old: BaselineCounts, new: BaselineCounts) -> bool:
-    # The baseline does not record whether its search was complete, but equal verdicts imply equal stopping points.
-    has_new_verdict = any(_diff_verdict(old, new))
-    return not new.stopped_early and not (has_new_verdict and old.verdict in ("violated", "inconclusive"))
-
-
-def _diff_verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    def describe(counts: BaselineCounts) -> str:
-        return f"{counts.verdict} ({counts.property})" if counts.property else counts.verdict
-
-    if (old.verdict, old.property) != (new.verdict, new.property):
-        yield f"the verdict changed from {describe(old)} to {describe(new)}"
-    elif old.steps != new.steps:
-        yield f"the counterexample has {pluralize(new.steps or 0, 'step')} instead of {old.steps or 0}"
-
-
-def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    for name in dict.fromkeys((*old.properties, *new.properties)):
-        before, after = old.properties.get(name), new.properties.get(name)
-        if before is None:
-            yield f"property {name} is new: {after}"
-        elif after is None:
-            yield f"property {name} was removed"
-        elif before != after and name not in (old.property, new.property):
-            yield f"property {name} changed from {before} to {after}"
-
-
-def _diff_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    for action in dict.fromkeys((*old.actions, *new.actions)):
-        before, after = old.actions.get(action), new.actions.get(action)
-        name = removed_step_label(action) if new.labels and after is None else new.labels.get(action, action)
-        # A possible step that never fires changes no behavior, and an older baseline may not list it.
-        if before == after or (before is None and after is not None and not after[1] and is_possible_step(name)):
-            continue
-        if before is None:
-            yield f"action {name} is new"
-        elif after is None:
-            yield f"action {name} was removed"
-        elif before[1] and not after[1]:
-            yield f"action {name} no longer fires"
-        elif after[1] and not before[1]:
-            yield f"action {name} now fires"
-
-
-def _recounted_actions(old: BaselineCounts, new: BaselineCounts) -> Iterator[tuple[str, tuple[int, int]]]:
-    """Yield each action that fires in both versions but not equally often, with its old and new number of steps."""
-    for action, (_, before) in old.actions.items():
-        after = new.actions[action][1] if action in new.actions else 0
-        if before and after and before != after:
-            yield new.labels.get(action, action), (before, after)
-
-
-def _diff_states_per_depth(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    pairs = zip_longest(old.levels, new.levels, fillvalue=0)
-    changed = [(depth, before, after) for depth, (before, after) in enumerate(pairs, start=1) if before != after]
-    for depth, before, after in changed[:MAX_LISTED_DEPTHS]:
-        yield f"{_format_delta(before, after, 'state')} at depth {depth}"
-    if len(changed) > MAX_LISTED_DEPTHS:
-        total = (
-            _format_delta(sum(old.levels), sum(new.levels), "state") if old.distinct != new.distinct else "no change"
-        )
-        yield f"changes at {pluralize(len(changed) - MAX_LISTED_DEPTHS, 'more depth')}; {total} in total"
-
-
-def _diff_coverage(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    for condition in sorted({*old.coverage, *new.coverage}):
-        before, after = old.coverage.get(condition), new.coverage.get(condition)
-        if before == after:
-            continue
-        if after is None:
-            yield f"condition {condition} was removed or is no longer reported as {before}"
-        elif before is None:
-            yield f"condition {condition} is now {after}"
-        else:
-            yield f"condition {condition} changed from {before} to {after}"
-
-
-def _format_delta(old: int, new: int, noun: str) -> str:
-    """Format a change in a count, as in `3 more states` or `1 fewer step`."""
-    change = abs(new - old)
-    return f"{change:,} {'more' if new > old else 'fewer'} {noun if change == 1 else noun + 's'}"

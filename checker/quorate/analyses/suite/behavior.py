@@ -51,7 +51,7 @@ class BehaviorChange:
     @property
     def title(self) -> str:
         others = len(self.checks) - 1
-        return self.checks[0].check.name + (f", and {pluralize(others, 'more check')}" if others else "")
+        return self.checks[0].check.label + (f", and {pluralize(others, 'more check')}" if others else "")
 
     @property
     def differs_only_in_last_step(self) -> bool:
@@ -133,7 +133,13 @@ def _with_executions(
     if difference.same:
         return _with_line(change, f"the model has the same states and steps as in commit {revision}")
     lines = (*_changed_parts(difference, actions, revision), *facts)
-    return replace(change, lines=lines, gained=difference.gained.trace, lost=difference.lost.trace)
+    gained = _rejected_by(difference.gained.trace, "the old version")
+    return replace(change, lines=lines, gained=gained, lost=_rejected_by(difference.lost.trace, "the new version"))
+
+
+def _rejected_by(trace: Trace | None, version: str) -> Trace | None:
+    """Name the version that does not allow an execution, because both versions have the same class name."""
+    return None if trace is None else replace(trace, property=version)
 
 
 def _diff_command(check: SuiteCheck, revision: str) -> str | None:

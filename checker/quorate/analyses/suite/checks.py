@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fnmatch
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from pathlib import Path
@@ -40,6 +41,10 @@ class SuiteCheck:
 
     model: str
     _: KW_ONLY
+    title: str = ""
+    """The value of the key `name`."""
+    swept: tuple[str, ...] = ()
+    """The parameters in which the check differs from the other points of its sweep."""
     parameters: Mapping[str, str] = field(default_factory=dict)
     faults: FaultBudgets | None = None
     limits: Mapping[str, float] = field(default_factory=dict)
@@ -58,6 +63,19 @@ class SuiteCheck:
             self._describe(shell.join_command([portable_path(self.model), *self._options()], "posix"))
             + self.name_suffix
         )
+
+    @property
+    def label(self) -> str:
+        """The text by which reports refer to the check."""
+        if not self.title:
+            return self.name
+        values = ", ".join(f"{name}={self.parameters[name]}" for name in self.swept)
+        return f"{self.title} ({values})" if values else self.title
+
+    def matches(self, pattern: str) -> bool:
+        """Return True if `--only` selects the check with this pattern."""
+        names = filter(None, (self.name, self.title, self.label))
+        return any(name == pattern or fnmatch.fnmatchcase(name, pattern) for name in names)
 
     @property
     def command(self) -> str:

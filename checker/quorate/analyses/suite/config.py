@@ -48,6 +48,8 @@ class Suite:
     path: Path
     checks: tuple[SuiteCheck, ...]
     protocol: str | None = None
+    unloadable: tuple[SuiteCheck, ...] = ()
+    """The checks whose sweeps are unknown, because their model or parameters are invalid."""
 
     @property
     def name(self) -> str:
@@ -101,7 +103,11 @@ def _base_folder(path: Path) -> Path:
 
 def read_toml(path: Path) -> dict[str, Any]:
     """Parse a TOML file. Raises UsageError if it is unreadable or malformed."""
-    source = read_input_text(path)
+    return parse_toml(read_input_text(path), path)
+
+
+def parse_toml(source: str, path: Path) -> dict[str, Any]:
+    """Parse the text of the TOML file `path`. Raises UsageError if it is malformed."""
     try:
         return tomllib.loads(source)
     except tomllib.TOMLDecodeError as error:
@@ -140,8 +146,15 @@ def _read_checks(path: Path, ancestors: tuple[Path, ...], *, suite: Path) -> Ite
     )
     notes = parse_notes(path, data, highlight)
     origin = CheckOrigin(suite, _base_folder(path), tuple(highlight), notes, has_baseline=True)
+    titles = set()
     for number, table in enumerate(checks, start=1):
-        yield _parse_check(table, f"{path}, check {number}", origin)
+        check = _parse_check(table, f"{path}, check {number}", origin)
+        if check.title and check.title in titles:
+            raise UsageError(
+                f"{path}, check {number}: an earlier check is named {check.title!r}", hint="choose another name"
+            )
+        titles.add(check.title)
+        yield check
 
 
 def require_list(path: Path, value: Any, item_type: type, message: str) -> list[Any]:
@@ -174,6 +187,7 @@ def _build_check(mode: str, settings: Mapping[str, Any], origin: CheckOrigin) ->
     common: dict[str, Any] = {
         "model": settings["model"],
         "parameters": settings.get("parameters", {}),
+        "title": settings.get("name", ""),
         "faults": settings.get("faults"),
         "is_big": settings.get("size") == "big",
         "origin": origin,

@@ -92,6 +92,10 @@ def _parse_string(value: Any, _: str) -> str | None:
     return value if isinstance(value, str) else None
 
 
+def _parse_title(value: Any, _: str) -> str | None:
+    return (" ".join(value.split()) or None) if isinstance(value, str) else None
+
+
 def _choice_parser(choices: Sequence[str]) -> ValueParser:
     def parse_choice(value: Any, location: str) -> str:
         if value not in choices:
@@ -141,6 +145,7 @@ def _limit_parser(parse: Callable[[str, str], float]) -> ValueParser:
 
 
 PARSERS: Mapping[str, ValueParser] = {
+    "name": _parse_title,
     "model": _parse_string,
     "parameters": _parse_parameters,
     "properties": _parse_names,
@@ -168,6 +173,7 @@ IGNORED_KEYS = {
 """The keys that have no effect in each mode other than "check"."""
 VIOLATION_KEYS = ("property", "steps")
 HINTS = {
+    "name": 'write a short phrase, such as "late replies"',
     "parameters": 'write { servers = 3 }, { servers = [3, 5] } or { servers = "3..5" }',
     "faults": "write { crash = 1 }",
     "deadlock": "write true or false",

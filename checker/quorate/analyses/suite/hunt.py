@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
+from quorate.analyses.suite.claim_builder import with_claims
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
@@ -80,7 +81,9 @@ class BugHunter:
         )
         outcome = build_outcome(search, result.violation, baseline_counts(result.violation))
         return replace(
-            outcome, seconds=result.violation.seconds.total, model=lost.model, check_to_add=_format_check(search)
+            with_claims(outcome, search.load_instance()),
+            seconds=result.violation.seconds.total,
+            check_to_add=_format_check(search),
         )
 
     def _searched_values(self, lost: CheckOutcome) -> list[Mapping[str, int]]:
@@ -91,7 +94,7 @@ class BugHunter:
             facts = outcome.model
             is_search = outcome.counts is not None and outcome.counterexample is None
             if is_search and facts is not None and lost.model.lineage[0] in facts.lineage:
-                searched.append({**facts.numbers, **({} if facts.nodes is None else {facts.nodes: facts.size})})
+                searched.append({name: value for name, value in facts.values.items() if type(value) is int})
         return searched
 
     def _claimed_properties(self, proof: SuiteCheck, instance: Model) -> list[str]:

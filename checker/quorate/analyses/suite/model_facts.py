@@ -7,43 +7,59 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.language.declarations import Node, Party
+from quorate.analyses.suite.claims import ParameterValue
+from quorate.analyses.suite.definitions.observers import only_observes
+from quorate.language.declarations import Declaration, Node, Party
 from quorate.language.loading.finder import find_model
-from quorate.language.model import Model, user_classes
-from quorate.language.params import Param
+from quorate.language.model import Model, declared_parameters, user_classes
+from quorate.language.params import Param, constant_to_data
 
 
 @dataclass(frozen=True)
 class ModelFacts:
-    """A description of a model instance.
-
-    `lineage` identifies the model's class, followed by its base classes. `doc` is the class's
-    own docstring, which for a broken variant describes the bug. `nodes` names the first node type, or the parameter
-    that sets its size, and `size` is that size. `numbers` has the other sizes and integer parameters.
-    """
+    """A description of a model instance."""
 
     name: str
     lineage: tuple[str, ...]
+    """The identities of the model's class and its base classes."""
+    observed: tuple[str, ...]
+    """The base classes whose steps are shown to be the same as the model's."""
     doc: str
+    """The class's own docstring, which for a broken variant describes the bug."""
     nodes: str | None
-    size: int
-    numbers: Mapping[str, int]
+    """The parameter that sets the size of the first node type."""
+    values: Mapping[str, ParameterValue]
+    """The value of every parameter, including node counts and fault budgets."""
+    defaults: Mapping[str, ParameterValue]
+    """The default of every Boolean and enum parameter."""
+    variables: tuple[str, ...]
 
 
 def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
-    """Describe the instance that a check checks."""
+    """Describe the instance on which a check runs."""
     # With injected faults, the instance belongs to a generated subclass.
     model = find_model(check.spec) if check.faults else type(instance)
-    sizes = {
-        str(declared.n) if isinstance(declared.n, Param) else name: len(getattr(instance, name))
-        for name, declared in instance._declared.items()
-        if isinstance(declared, Node) and not isinstance(declared, Party)
-    }
-    numbers = {name: value for name, value in instance._meta.parameter_values.items() if type(value) is int} | sizes
-    nodes = next(iter(sizes), None)
-    size = 0 if nodes is None else numbers.pop(nodes)
-    lineage = tuple(map(_class_identity, user_classes(model)))
-    return ModelFacts(model.__name__, lineage, model.__doc__ or "", nodes, size, numbers)
+    classes = user_classes(model)
+    parameters = declared_parameters(instance)
+    declared = instance._declarations(Declaration)
+    sizes = [node.n for node in declared.values() if isinstance(node, Node) and not isinstance(node, Party)]
+    return ModelFacts(
+        name=model.__name__,
+        lineage=tuple(map(_class_identity, classes)),
+        observed=tuple(
+            _class_identity(base) for base in classes[1:] if issubclass(base, Model) and only_observes(model, base)
+        ),
+        doc=model.__doc__ or "",
+        nodes=str(sizes[0]) if sizes and isinstance(sizes[0], Param) else None,
+        values={
+            name: constant_to_data(param.resolve(instance._meta.parameters_in_use))
+            for name, param in parameters.items()
+        },
+        defaults={
+            name: constant_to_data(param.default) for name, param in parameters.items() if param.choices is not None
+        },
+        variables=tuple(name for name, declaration in declared.items() if declaration.is_variable),
+    )
 
 
 def _class_identity(cls: type) -> str:

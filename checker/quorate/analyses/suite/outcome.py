@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 
 from quorate.analyses.suite.checks import PropertyCheck, SearchCheck, SuiteCheck
+from quorate.analyses.suite.claims import LostClaim, SuiteClaim
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.step_sequence import SequenceResult
@@ -13,7 +14,7 @@ from quorate.data.errors import Exit, did_you_mean
 from quorate.data.proof_results import ProofResult
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
-from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
+from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated, exit_code
 from quorate.language.properties.base import violates
 
 VIOLATION_CODES = (Exit.MODEL_FAULT, Exit.ASSERTION, Exit.SAFETY, Exit.DEADLOCK, Exit.LIVENESS)
@@ -70,6 +71,7 @@ class CheckOutcome:
     _: KW_ONLY
     result: CheckResult | ProofResult | SequenceResult | None = None
     model: ModelFacts | None = None
+    claims: tuple[SuiteClaim, ...] = ()
     counts: BaselineCounts | None = None
     counterexample: Trace | None = None
     error: str | None = None
@@ -82,6 +84,11 @@ class CheckOutcome:
     changes: BaselineChanges = BaselineChanges()
     upgrade_note: str | None = None
     """The corrections of Quorate that may explain the differences."""
+    lost: tuple[LostClaim, ...] = ()
+    """The claims of the baseline that the check no longer makes. An update lists them as `accepted` instead."""
+    accepted: tuple[LostClaim, ...] = ()
+    has_further_violation: bool = False
+    """True if `counterexample` is an unexpected violation that was found beside the expected one."""
     is_interrupted: bool = False
     is_skipped: bool = False
     """True for a proof whose model is already known to be unsafe."""
@@ -102,7 +109,7 @@ class CheckOutcome:
 
     @property
     def is_as_expected(self) -> bool:
-        return not self.problems and not self.differences
+        return not self.problems and not self.differences and not self.lost
 
     @property
     def label(self) -> str:
@@ -114,6 +121,17 @@ class CheckOutcome:
     @property
     def has_run(self) -> bool:
         return not self.is_interrupted and not self.is_skipped
+
+    @property
+    def is_out_of_memory(self) -> bool:
+        verdicts: list[Verdict | None] = (
+            [self.result.stopped]
+            if isinstance(self.result, SequenceResult)
+            else [item.verdict for item in self.properties]
+        )
+        if isinstance(self.result, CheckResult):
+            verdicts.append(self.result.verdict)
+        return any(isinstance(verdict, Inconclusive) and verdict.cause == "memory" for verdict in verdicts)
 
     @property
     def is_sampled(self) -> bool:
@@ -142,7 +160,9 @@ def outcome_exit_code(outcome: CheckOutcome) -> Exit:
         return Exit.HOLDS
     check, trace = outcome.check, outcome.counterexample
     wrong_property = trace is not None and not _violates_as_expected(check, trace, outcome.properties)
-    is_unexpected = outcome.problems and (outcome.verdict != check.verdict or wrong_property)
+    is_unexpected = outcome.problems and (
+        outcome.verdict != check.verdict or wrong_property or outcome.has_further_violation
+    )
     return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
 
 

@@ -19,27 +19,29 @@ from quorate.language.params import constant_to_data
 
 def prepare_suite(suite: Suite) -> Suite:
     """Return a suite with its sweeps expanded and its known violations marked. Raises UsageError if it is invalid."""
-    suite = replace(suite, checks=tuple(expand_sweeps(suite.checks)))
+    sweeps = [_expand_sweep(check) for check in suite.checks]
+    pairs = list(zip(suite.checks, sweeps, strict=True))
+    # A check whose model cannot be loaded fails later, when it runs.
+    checks = disambiguate_names([point for check, points in pairs for point in points or [check]])
+    suite = replace(suite, checks=tuple(checks), unloadable=tuple(check for check, points in pairs if not points))
     validate_highlights(suite.checks)
     return mark_known_violations(suite)
 
 
-def expand_sweeps(checks: Sequence[SuiteCheck]) -> list[SuiteCheck]:
-    """Expand parameter sweeps into uniquely named checks. A model that cannot be loaded fails later, when run."""
-    expanded: list[SuiteCheck] = []
-    for check in checks:
-        if isinstance(check, ReplayCheck):
-            expanded.append(check)
-            continue
-        try:
-            unbounded, points = check.expand_parameters(load_with_faults(check.spec, check.faults))
-        except QuorateError:
-            expanded.append(check)
-            continue
-        for point in points:
-            values = {name: format_parameter(constant_to_data(value)) for name, value in point.items()}
-            expanded.append(replace(check, parameters=values | dict.fromkeys(unbounded, "any")))
-    return disambiguate_names(expanded)
+def _expand_sweep(check: SuiteCheck) -> list[SuiteCheck]:
+    """Return a check for each combination of parameter values, or none if the model or a value is invalid."""
+    if isinstance(check, ReplayCheck):
+        return [check]
+    try:
+        unbounded, points = check.expand_parameters(load_with_faults(check.spec, check.faults))
+    except QuorateError:
+        return []
+    swept = tuple(name for name in points[0] if any(point[name] != points[0][name] for point in points))
+    checks = []
+    for point in points:
+        values = {name: format_parameter(constant_to_data(value)) for name, value in point.items()}
+        checks.append(replace(check, parameters=values | dict.fromkeys(unbounded, "any"), swept=swept))
+    return checks
 
 
 def disambiguate_names(checks: Sequence[SuiteCheck]) -> list[SuiteCheck]:

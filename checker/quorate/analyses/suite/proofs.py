@@ -10,10 +10,11 @@ from quorate.analyses.prove.defaults import free_parameters
 from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
+from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.trace import violation_name
-from quorate.data.verdict import Vacuous, Violated
+from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.model import Model
 
 
@@ -36,7 +37,7 @@ def run_proof(check: ProofCheck, model: Model, interrupted: Callable[[], bool] |
             workers=workers,
             interrupted=interrupted,
         )
-        return build_outcome(check, result)
+        return _require_all_values(build_outcome(check, result), unbounded)
 
     general = attempt(check)
     assert general.proof is not None
@@ -49,8 +50,22 @@ def run_proof(check: ProofCheck, model: Model, interrupted: Callable[[], bool] |
     fixed = attempt(replace(check, fixed_defaults=tuple(f"{name}={value}" for name, value in defaults.items())))
     if fixed.problems:
         return general
-    warning = f"{check.name} passes only at its defaults ({_format_values(defaults)}): {failure}"
+    warning = f"{check.label} passes only at its defaults ({_format_values(defaults)}): {failure}"
     return replace(fixed, warning=warning)
+
+
+def _require_all_values(outcome: CheckOutcome, unbounded: Sequence[str]) -> CheckOutcome:
+    """Make a passing proof inconclusive if a declaration or an `Assume` caps a parameter that must be `any`."""
+    scopes = [item.proof.scope for item in outcome.properties if item.proof is not None]
+    capped = [name for name in unbounded if any(name in scope.capped for scope in scopes)]
+    if outcome.problems or outcome.exit_code != Exit.HOLDS or not capped:
+        return outcome
+    restrictions = list(dict.fromkeys(text for scope in scopes for text in scope.restrictions))
+    problems = (
+        f"the check requires any {join_names(capped)}, but the proof covers only {join_names(restrictions)}",
+        "remove that limit from the model's declarations and `Assume`s, or give the parameter a range of values",
+    )
+    return replace(outcome, verdict=Inconclusive.name, exit_code=Exit.INCONCLUSIVE, problems=problems)
 
 
 def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequence[str]) -> str | None:

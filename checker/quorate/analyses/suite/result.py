@@ -8,6 +8,7 @@ from typing import Self
 
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.behavior import BehaviorChange
+from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.vacuity import VacuousInvariant
@@ -22,6 +23,7 @@ class BaselineUpdate:
     path: Path
     records: int = 0
     error: UsageError | None = None
+    accepted: tuple[LostClaim, ...] = ()
 
 
 @dataclass(frozen=True, repr=False, kw_only=True)
@@ -39,6 +41,7 @@ class SuiteResult(Renderable):
     outcomes: tuple[CheckOutcome, ...]
     answer: SuiteAnswer
     stale: tuple[str, ...] = ()
+    removed: tuple[LostClaim, ...] = ()
     new: tuple[str, ...] = ()
     left_out: int = 0
     is_partial: bool = False
@@ -52,6 +55,11 @@ class SuiteResult(Renderable):
     @property
     def name(self) -> str:
         return " ".join(suite.name for suite in self.suites)
+
+    @property
+    def lost_claims(self) -> tuple[LostClaim, ...]:
+        """The ways in which the run claims less than its baselines."""
+        return (*self.removed, *(loss for outcome in self.outcomes for loss in outcome.lost))
 
     @property
     def exit_code(self) -> Exit:

@@ -1,4 +1,4 @@
-"""The baselines of one run."""
+"""The review of a run against the baselines of its suites."""
 
 from __future__ import annotations
 
@@ -7,84 +7,125 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate.analyses.suite.answer import SuiteAnswer
-from quorate.analyses.suite.baseline import format_baseline, read_baseline, with_differences
+from quorate.analyses.suite.baseline import VERSION, Baseline, CheckRecord, read_baseline
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.claim_comparison import find_lost_claims
+from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.outcome import BaselineCounts, CheckOutcome
-from quorate.analyses.suite.result import BaselineUpdate, SuiteResult
-from quorate.data.errors import Exit, UsageError
+from quorate.analyses.suite.count_comparison import with_differences
+from quorate.analyses.suite.further_violations import with_further_violations
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.result import SuiteResult
+from quorate.analyses.suite.update import read_for_update, update_baseline
+from quorate.data.errors import Exit
 from quorate.data.reasons.advice import BaselineDiffers, ChecksNotInBaseline, describe_note
-from quorate.host.user_files import require_writable, write_user_file
 
 
 class SuiteBaselines:
-    """The baselines of a run's suites. The run is either compared with them, or updates them."""
+    """The baselines of a run's suites. An update accepts every difference, but still reports the lost claims."""
 
-    def __init__(self, suites: Sequence[Suite], *, is_update: bool) -> None:
+    def __init__(
+        self, suites: Sequence[Suite], selected: Sequence[SuiteCheck] = (), *, is_update: bool = False
+    ) -> None:
+        self.suites = suites
         self.is_update = is_update
-        self.records: dict[Path, dict[str, BaselineCounts]] = {}
+        self.by_suite: dict[Path, Baseline] = {}
         for suite in suites:
             if is_update:
-                _require_updatable(suite)
-            try:
-                self.records[suite.path] = {} if suite.protocol else read_baseline(suite.lock)
-            except UsageError:
-                if not is_update:
-                    raise
-                self.records[suite.path] = {}
+                baseline = read_for_update(
+                    suite, {check.name for check in selected if check.origin.suite == suite.path}
+                )
+            else:
+                baseline = Baseline() if suite.protocol else read_baseline(suite.lock)
+            self.by_suite[suite.path] = baseline
 
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
-        recorded = self.records[outcome.check.origin.suite].get(outcome.check.name)
-        return outcome if self.is_update else with_differences(outcome, recorded)
+        """Add the differences from a check's record to its outcome."""
+        record = self.by_suite[outcome.check.origin.suite].records.get(outcome.check.name, CheckRecord())
+        outcome = with_further_violations(outcome, record.counts)
+        compared = with_differences(outcome, record.counts)
+        if outcome.problems:
+            return outcome if self.is_update else compared
+        counts = outcome.counts
+        is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
+        lost = find_lost_claims(record, outcome, has_same_states=is_complete and not compared.differences)
+        return replace(outcome, accepted=lost) if self.is_update else replace(compared, lost=lost)
+
+    def removed_checks(self, suite: Suite) -> dict[str, LostClaim]:
+        """Return, by name, the recorded checks that a suite no longer has."""
+        names = {check.name for check in suite.checks}
+        records = self.by_suite[suite.path].records
+        labels = {name: record.title or name for name, record in records.items() if name not in names}
+        # A check that keeps its `name` in the suite gets another key if its options change.
+        titles = {check.label for check in suite.checks}
+        return {
+            name: LostClaim(
+                label,
+                "check removed",
+                f'the check "{label}"',
+                "has other options" if label in titles else "was removed",
+            )
+            for name, label in labels.items()
+        }
 
     def review(self, result: SuiteResult) -> SuiteResult:
-        keys = {(suite.path, check.name) for suite in result.suites for check in suite.checks}
-        stale = tuple(name for path, records in self.records.items() for name in records if (path, name) not in keys)
-        searched = [
-            (item.check.origin.suite, item.check.name)
-            for item in result.outcomes
-            if item.counts and not item.check_to_add
-        ]
-        new = tuple(name for path, name in searched if self.records[path] and name not in self.records[path])
-        result = replace(result, stale=stale, new=new)
-        return replace(result, notes=(*result.notes, *_advice(result)))
+        """Add the checks that only the suite or only its baseline has, and the advice that follows."""
+        # The sweeps of a model that does not load are not expanded, so their records only seem to be stale.
+        has_errors = any(outcome.error for outcome in result.outcomes)
+        removed = [self.removed_checks(suite) for suite in self.suites if not (has_errors and suite.unloadable)]
+        result = replace(
+            result,
+            stale=tuple(name for checks in removed for name in checks),
+            removed=tuple(loss for checks in removed for loss in checks.values()),
+            new=tuple(outcome.check.name for outcome in result.outcomes if self._is_new(outcome)),
+        )
+        return replace(result, notes=(*result.notes, *self._advice(result)))
 
     def update(self, result: SuiteResult) -> SuiteResult:
-        return replace(result, updates=tuple(self._update(suite, result) for suite in result.suites))
+        """Rewrite the baselines if the run is verified."""
+        if result.answer is not SuiteAnswer.VERIFIED:
+            return replace(
+                result, notes=(*result.notes, f"the baseline was not updated, because the answer is {result.answer}")
+            )
+        updates = []
+        for suite in self.suites:
+            outcomes = [outcome for outcome in result.outcomes if outcome.check.origin.suite == suite.path]
+            removed = {} if result.is_partial or suite.unloadable else self.removed_checks(suite)
+            accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
+            update = update_baseline(suite, outcomes, removed)
+            updates.append(update if update.error else replace(update, accepted=accepted))
+        return replace(result, updates=tuple(updates))
 
-    def _update(self, suite: Suite, result: SuiteResult) -> BaselineUpdate:
-        is_rejected = result.answer in (SuiteAnswer.BROKEN, SuiteAnswer.UNDECIDED)
-        names = {check.name for check in suite.checks}
-        updated = {name: counts for name, counts in self.records[suite.path].items() if name in names or is_rejected}
-        for item in (item for item in result.outcomes if item.check.origin.suite == suite.path and item.has_run):
-            if item.counts is not None and not ((item.problems or is_rejected) and item.check.name in updated):
-                updated[item.check.name] = item.counts
-        try:
-            write_user_file(suite.lock, format_baseline(updated).encode())
-        except OSError as error:
-            return BaselineUpdate(suite.lock, error=UsageError(f"{suite.lock} cannot be written: {error.strerror}"))
-        return BaselineUpdate(suite.lock, len(updated))
+    def _is_new(self, outcome: CheckOutcome) -> bool:
+        baseline = self.by_suite[outcome.check.origin.suite]
+        if baseline.version is None or outcome.check_to_add or outcome.error or not outcome.has_run:
+            return False
+        # Earlier versions record only searches.
+        return (
+            baseline.version == VERSION or outcome.counts is not None
+        ) and outcome.check.name not in baseline.records
 
-
-def _require_updatable(suite: Suite) -> None:
-    if suite.protocol is not None:
-        hint = f"run `quorate new mine --like {suite.protocol}` for a copy with a baseline"
-        raise UsageError(f"the shipped suite {suite.protocol} has no baseline to update", hint=hint)
-    require_writable(suite.lock.parent, "--update in")
-
-
-def _advice(result: SuiteResult) -> Iterator[str]:
-    """Yield the reasons to run --update. Only a verified run has any."""
-    if result.answer is not SuiteAnswer.VERIFIED:
-        return
-    for suite in result.suites:
-        if suite.protocol is None and not suite.lock.exists():
-            yield f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
-    if result.new:
-        yield describe_note(ChecksNotInBaseline(len(result.new)))
-    if result.exit_code != Exit.HOLDS:
-        # A check that --only left out, such as the proof, might reject the change.
-        yield (
-            "run the whole suite before you accept the change"
-            if result.is_partial
-            else describe_note(BaselineDiffers())
-        )
+    def _advice(self, result: SuiteResult) -> Iterator[str]:
+        """Yield the reasons to run --update. Only a verified run has any."""
+        if result.answer is not SuiteAnswer.VERIFIED:
+            return
+        for suite in (suite for suite in self.suites if suite.protocol is None):
+            baseline = self.by_suite[suite.path]
+            if baseline.version is None:
+                yield f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
+            elif baseline.version < VERSION or any(record.claims is None for record in baseline.records.values()):
+                yield f"{suite.lock} is too old to detect lost claims; `quorate test --update --all` upgrades it"
+            yield from (
+                f"{check.label} does not load, so no record can be removed"
+                for check in suite.unloadable
+                if result.stale
+            )
+        if result.new:
+            yield describe_note(ChecksNotInBaseline(len(result.new)))
+        if result.exit_code != Exit.HOLDS:
+            # A check that --only left out, such as the proof, might reject the change.
+            yield (
+                "run the whole suite before you accept the change"
+                if result.is_partial
+                else describe_note(BaselineDiffers())
+            )

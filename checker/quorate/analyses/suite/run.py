@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fnmatch
 import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
@@ -12,6 +11,7 @@ from pathlib import Path
 from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
 from quorate.analyses.suite.behavior import describe_changes
 from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -67,7 +67,7 @@ def run_suite(
 
     `path` is a suite file, its folder, the name of a shipped protocol, or a list of these (default: the suite in the
     working directory). `only` selects checks by patterns of their names, and `big` adds those with `size = "big"`.
-    `update` rewrites the baseline. No other file of the project is written.
+    `update` rewrites the baseline if the run is verified. No other file of the project is written.
 
     `workers` checks run in parallel (default: one per CPU), each for at most `max_time` seconds. `explain_changes`
     compares a model that differs from the baseline with its version in git. `interrupted` replaces Ctrl-C as the stop
@@ -80,7 +80,7 @@ def run_suite(
     patterns = [only] if isinstance(only, str) else only
     suites = load_suites([path] if isinstance(path, str | Path) else path)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
-    baselines = SuiteBaselines(suites, is_update=update)
+    baselines = SuiteBaselines(suites, checks, is_update=update)
     with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
         outcomes = _run_checks(checks, baselines, workers or default_workers(), stopped, observer)
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
@@ -114,7 +114,7 @@ def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
 
 def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     """Run one check of a loaded suite and compare it with the baseline, for a test runner with its own scheduler."""
-    baselines = SuiteBaselines([suite], is_update=False)
+    baselines = SuiteBaselines([suite])
     with DeferredInterrupt() as interrupted:
         outcome = run_check(check, CheckResources(interrupted=interrupted))
     if interrupted():
@@ -123,13 +123,20 @@ def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     return baselines.compare(outcome)
 
 
+def find_removed_checks(suite: Suite) -> list[LostClaim]:
+    """Return the checks that a loaded suite lacks, although its baseline records their claims."""
+    baselines = SuiteBaselines([suite])
+    records = baselines.by_suite[suite.path].records
+    return [loss for name, loss in baselines.removed_checks(suite).items() if records[name].claims is not None]
+
+
 def _select_checks(
     suites: Sequence[Suite], patterns: Sequence[str], *, big: bool, max_time: float | None
 ) -> list[SuiteCheck]:
     """Return the checks to run, with their time limit. Raises NothingCheckedError if there are none."""
     checks = [check for suite in suites for check in suite.checks]
     if patterns:
-        checks = [check for check in checks if any(fnmatch.fnmatchcase(check.name, pattern) for pattern in patterns)]
+        checks = [check for check in checks if any(map(check.matches, patterns))]
     elif not big:
         checks = [check for check in checks if not check.is_big]
     if not checks:
@@ -163,7 +170,11 @@ def _run_checks(
 
 
 def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
-    return [outcome.warning for outcome in outcomes if outcome.warning is not None]
+    # The reader of a shipped suite's summary has no use for the further symptoms of its planted bugs.
+    relevant = [
+        outcome for outcome in outcomes if outcome.check.origin.has_baseline or not outcome.check.is_broken_variant
+    ]
+    return [outcome.warning for outcome in relevant if outcome.warning is not None]
 
 
 def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:

@@ -22,8 +22,8 @@ from quorate.analyses.suite.checks import (
     model_file,
     resolve_spec,
 )
+from quorate.analyses.suite.claim_builder import replay_claim, with_claims
 from quorate.analyses.suite.config_schema import SAMPLED
-from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.analyses.suite.step_sequence import follow_sequence
 from quorate.compiler.build import ModelBuild
@@ -63,7 +63,7 @@ def run_check(check: SuiteCheck, resources: CheckResources | None = None) -> Che
         else:
             model = check.load_instance()
             outcome = run_on_build(check, ModelBuild(model), resources or CheckResources())
-            outcome = replace(outcome, model=describe_model(check, model))
+            outcome = with_claims(outcome, model)
     except QuorateError as error:
         lines = [diagnostic.render() for diagnostic in getattr(error, "diagnostics", ())] or [error.message]
         details = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
@@ -162,7 +162,7 @@ def _replay_trace(check: ReplayCheck) -> CheckOutcome:
     rerun = replay_saved_trace(trace, *resolve_trace_model(trace, spec, None, hint="quorate check MODEL")).result
     outcome = CheckOutcome(check, rerun.outcome.name, rerun.exit_code)
     if rerun.exit_code == Exit.HOLDS:
-        return outcome
+        return replace(outcome, claims=(replay_claim(check, trace),))
     if isinstance(rerun.outcome, Still):
         return replace(outcome, counterexample=rerun.outcome.trace, problems=("the saved failure still reproduces",))
     return replace(outcome, problems=(f"{rerun.outcome.name}: {rerun.outcome.reason}",))

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
 from functools import partial
 from typing import Any, TypeAlias
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, SuiteCheck, resolve_spec
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.runner import CheckResources, run_check
-from quorate.data.errors import Exit, QuorateError, UsageError
+from quorate.data.errors import Exit, QuorateError
 from quorate.data.results import Progress
+from quorate.data.verdict import Inconclusive
+from quorate.host.pool import WorkerDied, run_jobs
 from quorate.language.loading.finder import find_model
+from quorate.search.limits import default_memory_limit
 
 SuiteProgressCallback: TypeAlias = Callable[[str, Progress | None], None]
 """A callback that receives a check's name with None at its start, then with its progress a few times per second."""
@@ -27,8 +31,6 @@ def run_checks(
 
     Proofs for any size run last. They are skipped if a check has found a safety violation in their model or a
     subclass, because the answer is then known and a failing proof can take minutes.
-
-    Raises UsageError if a worker process is killed, for example because the system ran out of memory.
     """
     proofs = [check for check in checks if _is_general_proof(check)]
     others = [check for check in checks if not _is_general_proof(check)]
@@ -75,42 +77,43 @@ def _is_general_proof(check: SuiteCheck) -> bool:
 def _run_batch(
     checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
 ) -> Iterator[CheckOutcome]:
-    processes = min(workers, len(checks))
-    if processes > 1:
-        yield from _run_in_parallel(checks, processes, workers // processes, interrupted, notify)
+    if min(workers, len(checks)) > 1:
+        yield from _run_in_parallel(checks, workers, interrupted, notify)
         return
     for check in checks:
         if interrupted():
             yield _interrupted_outcome(check)
             continue
-        notify(check.name, None)
+        notify(check.label, None)
         yield run_check(
-            check, CheckResources(solvers=workers, interrupted=interrupted, on_progress=partial(notify, check.name))
+            check, CheckResources(solvers=workers, interrupted=interrupted, on_progress=partial(notify, check.label))
         )
 
 
 def _run_in_parallel(
-    checks: Sequence[SuiteCheck],
-    processes: int,
-    solvers: int,
-    interrupted: Callable[[], bool],
-    notify: SuiteProgressCallback,
+    checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
 ) -> Iterator[CheckOutcome]:
-    from quorate.host.pool import WorkerDied, run_jobs
-    from quorate.search.limits import default_memory_limit
-
+    """Run checks in worker processes. A check that may have lacked memory because of the others is retried alone."""
+    processes = min(workers, len(checks))
     total_memory = default_memory_limit()
-    memory = None if total_memory is None else total_memory // processes
-    work = partial(_run_in_worker, memory, solvers)
-    jobs = run_jobs(work, checks, processes, interrupted, lambda check, status: notify(check.name, status))
-    try:
+    share = None if total_memory is None else total_memory // processes
+    work = partial(_run_in_worker, share, workers // processes)
+    retries = []
+    with closing(
+        run_jobs(work, checks, processes, interrupted, lambda check, status: notify(check.label, status))
+    ) as jobs:
         for check, outcome in jobs:
-            yield _interrupted_outcome(check) if outcome is None else outcome
-    except WorkerDied as error:
-        hint = "if memory ran out, use --workers 1 or set max_memory"
-        raise UsageError(f"the worker process for {error.job.name} was killed", hint=hint) from None
-    finally:
-        jobs.close()
+            if outcome is None:
+                yield _interrupted_outcome(check)
+            elif processes > 1 and (isinstance(outcome, WorkerDied) or outcome.is_out_of_memory):
+                retries.append(check)
+            elif isinstance(outcome, WorkerDied):
+                problem = "its worker process was killed, also when it ran alone; if memory ran out, set max_memory"
+                yield CheckOutcome(check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(problem,))
+            else:
+                yield outcome
+    for check in retries:
+        yield from _run_in_parallel([check], workers, interrupted, notify)
 
 
 def _run_in_worker(

@@ -34,6 +34,8 @@ class SequenceResult:
     blocked: str | None = None
     nearest_attempt: Attempt | None = None
     stopped: Inconclusive | None = None
+    is_bounded: bool = False
+    """True if the sequence is impossible, but a bound pruned the search."""
 
     @property
     def is_possible(self) -> bool:
@@ -81,7 +83,7 @@ def follow_sequence(
         stopped = Inconclusive(StoppedAtFault(verdict.trace.fault.transaction or verdict.trace.fault.action))
     blocked = texts[len(witnesses)]
     attempt = None if stopped is not None else _blocked_attempt(model, scenario, witnesses, blocked)
-    return SequenceResult(len(texts), len(witnesses), None, blocked, attempt, stopped)
+    return SequenceResult(len(texts), len(witnesses), None, blocked, attempt, stopped, is_bounded=result.states.cut > 0)
 
 
 def _blocked_attempt(

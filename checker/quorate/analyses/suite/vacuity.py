@@ -142,7 +142,8 @@ def _known_to_be_fallible(configuration: _CheckConfiguration, outcomes: Sequence
         and outcome.exit_code == Exit.HOLDS
     ]
     if configuration.has_free_parameters and not any(map(_is_proof_at_fixed_values, passed)):
-        return list(configuration.invariants)
+        trivial = {claim.subject.name for outcome in passed for claim in outcome.claims if not claim.can_fail}
+        return [key for key, prop in configuration.invariants.items() if prop.name not in trivial]
     # A passing search has already examined its highlighted invariants.
     names = {
         item.name

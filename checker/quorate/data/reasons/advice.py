@@ -133,12 +133,6 @@ class BigChecksSkipped:
     checks: int
 
 
-@dataclass(frozen=True)
-class StaleBaselineEntry:
-    check: str
-    file: str
-
-
 AdviceNote: TypeAlias = (
     ExpectedViolationMissed
     | UntakenActions
@@ -151,7 +145,6 @@ AdviceNote: TypeAlias = (
     | MissingDecorator
     | StalledTimer
     | BigChecksSkipped
-    | StaleBaselineEntry
 )
 
 EXAMPLE_INVARIANT = """\
@@ -189,8 +182,6 @@ def describe_note(note: AdviceNote) -> str:
             return f"Warning: {diagnostic.message}; {diagnostic.hint}"
         case BigChecksSkipped(checks):
             return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"
-        case StaleBaselineEntry(check, file):
-            return f"{check} is in {file} but no longer in the suite"
         case _:
             assert_never(note)
 

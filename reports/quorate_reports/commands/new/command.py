@@ -87,8 +87,6 @@ def _copy_protocol(
     with closing(SuiteProgress(errors, verbose=False)) as progress:
         code = run_suite(folder / "quorate.toml", update=True, interrupted=interrupted, observer=progress).exit_code
     if code != Exit.HOLDS:
-        # Delete the baseline, or an unfinished search would become the expected result.
-        (folder / "quorate.lock").unlink(missing_ok=True)
         errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
         errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
         return code

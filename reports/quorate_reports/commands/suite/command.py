@@ -32,21 +32,21 @@ SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 
 @dataclass(frozen=True)
 class TestOptions:
-    """Run suites of checks, and report whether their models are verified, broken or undecided.
+    """Run suites of checks, and report whether their models are verified, broken or undecided, or the suite failed.
 
     The name of a shipped protocol selects its suite: quorate test raft paxos gossip
 
-    Exit code: 0 verified; otherwise the worst finding: 12 safety, 13 liveness, 20 undecided, ...; 10 if the baseline
-    differs or is stale, or an expected violation was not found.
+    Exit code: 0 verified; otherwise the worst finding: 12 safety, 13 liveness, 20 undecided, ...; 10 if the behavior
+    changed, a claim of the baseline was lost, or an expected violation was not found.
     """
 
     suites: tuple[str, ...] = variadic_argument(
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
-    update: bool = option("--update", "Regenerate the baseline, quorate.lock.", default=False)
+    update: bool = option("--update", "Record a verified run in the baseline, quorate.lock.", default=False)
     all: bool = option("--all", 'Also run the checks with size = "big".', default=False)
     only: tuple[str, ...] = option(
-        "--only", "Run only matching checks, as in 'raft*'; repeatable.", default=(), metavar="PATTERN"
+        "--only", "Run only checks whose name matches, as in 'raft*'; repeatable.", default=(), metavar="PATTERN"
     )
     workers: str | None = option(
         "--workers", "Checks to run in parallel.  [default: one per CPU]", metavar="N", rerun=False
@@ -66,6 +66,7 @@ class TestOptions:
 def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Run `quorate test` and return its exit code. The report goes to `page`; progress and errors go to `errors`."""
     text = SuiteTextWriter(page, errors, options.folder or Path(DEFAULT_OUT_FOLDER), options.verbose)
+    text.remove_old_report()
     with closing(SuiteProgress(errors, verbose=options.verbose)) as progress:
         result = run_suite(
             options.suites,

@@ -1,226 +1,177 @@
-"""The results of all checks on one property of one model, and their combined verdict and scope."""
+"""The claims of all checks about one property of one model, and their wording in the summary."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from enum import IntEnum
+from functools import cached_property
 
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.config_schema import SAMPLED
+from quorate.analyses.suite.claims import ClaimScope, Evidence, SuiteClaim
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.data.errors import join_names
-from quorate.data.nouns import plural_node_noun, pluralize
-from quorate.data.proof_scope import ProofScope
-from quorate.data.results import PropertyResult
-from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
+from quorate.data.errors import Exit
+from quorate.data.nouns import pluralize
+from quorate_reports.commands.suite.scopes import describe_configurations, describe_sizes, list_configurations
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_parameters
-from quorate_reports.text.wording import format_assumptions
+from quorate_reports.text.wording import format_proof_caveats
 
-
-class Strength(IntEnum):
-    """The weight of a result in the summary. A violation outweighs everything else."""
-
-    NONE = 0
-    SAMPLED = 1
-    SEARCHED = 2
-    PROVED = 3
-    VIOLATED = 4
-
-
-@dataclass(frozen=True)
-class CheckedProperty:
-    """The `result` on one property in the `outcome` of one check."""
-
-    outcome: CheckOutcome
-    result: PropertyResult
-
-    @property
-    def model(self) -> ModelFacts:
-        assert self.outcome.model is not None
-        return self.outcome.model
-
-    @property
-    def strength(self) -> Strength:
-        proof = self.outcome.proof
-        match self.result.verdict:
-            case Violated():
-                return Strength.VIOLATED
-            case Proved() if proof is None or not isinstance(proof.verdict, Vacuous):
-                return Strength.PROVED
-            case Holds() | HoldsWithinBounds() if self.result.cannot_fail is None:
-                return Strength.SEARCHED
-            case Inconclusive() if self.outcome.is_sampled and self.result.kind != "reachable":
-                return Strength.SAMPLED
-            case _:
-                return Strength.NONE
-
-    @property
-    def scope(self) -> ProofScope:
-        """The parameter values that this property's proof covers."""
-        if self.result.proof is not None:
-            return self.result.proof.scope
-        return ProofScope() if self.outcome.proof is None else self.outcome.proof.scope
+BY_WEIGHT = (
+    Evidence.VACUOUS,
+    Evidence.INCONCLUSIVE,
+    Evidence.SAMPLED,
+    Evidence.SEARCHED,
+    Evidence.PROVED,
+    Evidence.VIOLATED,
+)
+"""The kinds of evidence on a property. A violation outweighs everything else."""
+MAX_OPTIONS_WIDTH = 40
+"""The width up to which a proof's Boolean and enum parameters are part of its verdict."""
 
 
 @dataclass(frozen=True)
 class PropertyEvidence:
-    """All `findings` on the property `name` of one model."""
+    """All `findings` on the property `name` of one model: each claim, with the outcome that has it."""
 
     name: str
-    findings: tuple[CheckedProperty, ...]
+    findings: tuple[tuple[CheckOutcome, SuiteClaim], ...]
 
     @property
     def model(self) -> ModelFacts:
-        return self.findings[0].model
+        model = self.findings[0][0].model
+        assert model is not None
+        return model
 
     @property
     def check(self) -> SuiteCheck:
-        return self.findings[0].outcome.check
+        return self.findings[0][0].check
 
     @property
-    def strength(self) -> Strength:
-        return max(finding.strength for finding in self.findings)
+    def claims(self) -> list[SuiteClaim]:
+        return [claim for _, claim in self.findings]
+
+    @property
+    def strongest(self) -> Evidence:
+        return max(
+            (claim.evidence for claim in self.claims if claim.can_fail), key=BY_WEIGHT.index, default=Evidence.VACUOUS
+        )
 
     @property
     def is_settled(self) -> bool:
         """True if the property passed a check, and no check left it open."""
-        return Strength.NONE < self.strength < Strength.VIOLATED and not self._open_searches and not self._is_lost
+        return self.strongest.is_passing and not self._open_searches and not self._is_lost
 
     @property
     def style(self) -> str:
-        if self.strength is Strength.VIOLATED:
+        if self.strongest is Evidence.VIOLATED:
             return BAD
-        return GOOD if self.is_settled and self.strength is not Strength.SAMPLED else WARN
+        return GOOD if self.is_settled and self.strongest is not Evidence.SAMPLED else WARN
 
     @property
     def assumptions(self) -> list[str]:
-        """The kinds of fairness under which the property holds, followed by the assumptions that the suite lists."""
-        if self.strength is Strength.VIOLATED:
+        """The fairness under which the property holds, the assumptions of the suite, and any long list of options."""
+        if self.strongest is Evidence.VIOLATED:
             return []
-        strengths = sorted({fair.strength for finding in self.findings for fair in finding.result.fairness})
-        return list(
-            dict.fromkeys([*(f"{strength} fairness" for strength in strengths), *self.check.origin.notes.assumptions])
+        names = [fair.name for claim in self.claims for fair in claim.scope.fairness]
+        # A claim lists the weak fairness that strong fairness implies.
+        implied = {name.replace("strong", "weak", 1) for name in names if name.startswith("strong")}
+        fairness = sorted({name.partition(" of ")[0] for name in names if name not in implied})
+        stated = [phrase for claim in self.claims for phrase in claim.scope.assumptions]
+        options = (
+            [f"the options {self._options.removeprefix('with ')}"] if len(self._options) > MAX_OPTIONS_WIDTH else []
         )
+        return list(dict.fromkeys([*fairness, *stated, *options]))
 
     def describe(self) -> str:
         """Return the strongest verdict with its scope: `proved for any size; searched on 2 to 4 servers`."""
-        if self.strength is Strength.VIOLATED:
-            return _describe_violation(self._with_strength(Strength.VIOLATED))
-        proofs = self._with_strength(Strength.PROVED)
-        searches = self._with_strength(Strength.SEARCHED)
+        if violations := self._with(Evidence.VIOLATED):
+            values = violations[0].scope.fixed
+            shown = {name: value for name, value in values.items() if value != self.model.defaults.get(name)}
+            return f"violated with {format_parameters(shown)}" if shown else "violated"
         parts = []
-        if proofs:
-            parts.append(_describe_proof(proofs, is_lost=self._is_lost))
+        if self._proofs:
+            parts.append(self._describe_proofs())
         elif self._is_lost:
             parts.append("not proved")
-        if searches:
-            parts.append(_describe_searches(searches, has_proof=any(proof.scope.free for proof in proofs)))
-        if samples := [finding.model for finding in self._with_strength(Strength.SAMPLED)]:
-            scope = _describe_nodes(samples) if proofs else ""
-            parts.append(f"{SAMPLED} {scope or _describe_instances(samples)}".rstrip())
+        if searches := self._with(Evidence.SEARCHED):
+            parts.append(f"{self._search_verdict(searches)} {self._describe_instances(searches)}")
+        if samples := self._with(Evidence.SAMPLED):
+            parts.append(f"sampled {self._describe_instances(samples)}")
         if self._open_searches:
             parts.append(f"inconclusive in {pluralize(self._open_searches, 'search', 'searches')}")
-        return "; ".join(parts) or _describe_no_evidence(self.findings)
+        return "; ".join(part.rstrip() for part in parts) or self._describe_no_evidence()
 
-    def _with_strength(self, strength: Strength) -> list[CheckedProperty]:
-        return [finding for finding in self.findings if finding.strength is strength]
+    def _with(self, evidence: Evidence) -> list[SuiteClaim]:
+        return [claim for claim in self.claims if claim.evidence is evidence and claim.can_fail]
+
+    @cached_property
+    def _proofs(self) -> list[ClaimScope]:
+        """The scopes of the most general proofs, which differ only in their fixed parameters."""
+        scopes = [claim.scope for claim in self._with(Evidence.PROVED)]
+        best = max(scopes, key=lambda scope: (scope.integers.is_any_size, len(scope.free)), default=ClaimScope())
+        return [scope for scope in scopes if scope.integers == best.integers or not best.free]
+
+    @cached_property
+    def _options(self) -> str:
+        """The Boolean and enum parameters of the general proofs, or "" if one of them has the defaults."""
+        defaults = self.model.defaults
+        options = [{name: scope.fixed[name] for name in defaults} for scope in self._proofs if scope.free]
+        return "" if defaults in options else list_configurations(options, self.model)
+
+    def _describe_proofs(self) -> str:
+        integers = self._proofs[0].integers
+        if not integers.free:
+            words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
+        else:
+            words = ["for any size" if integers.is_any_size else format_full_scope(integers)]
+            options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else "with the listed options"
+            words += ["and" if options and integers.fixed else "", options]
+        is_weaker = self._is_lost and not integers.is_any_size
+        failures = {kind for scope in self._proofs for kind in scope.possible_failures}
+        caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
+        return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
+
+    @property
+    def _is_proved_generally(self) -> bool:
+        return bool(self._proofs) and self._proofs[0].integers.is_any_size and not self._options
+
+    def _search_verdict(self, searches: Sequence[SuiteClaim]) -> str:
+        if self._is_proved_generally:
+            return "searched"
+        if all(claim.kind == "reachable" for claim in searches):
+            return "reached"
+        return "holds within bounds" if any(claim.scope.bounds for claim in searches) else "holds"
+
+    def _describe_instances(self, claims: Sequence[SuiteClaim]) -> str:
+        configurations = [claim.scope.fixed for claim in claims]
+        # After a proof for any size, the sizes suffice.
+        sizes = describe_sizes(configurations, self.model) if self._is_proved_generally else ""
+        return sizes or describe_configurations(configurations, self.model)
+
+    def _describe_no_evidence(self) -> str:
+        if any(claim.can_fail for claim in self.claims):
+            return self.strongest.value
+        if any(claim.scope.free for claim in self.claims):
+            return "cannot fail"
+        return f"cannot fail {self._describe_instances(self.claims)}".rstrip()
 
     @property
     def _is_lost(self) -> bool:
-        """True if a proof of this property failed, or covers fewer parameters than its check requires."""
-        for finding in (finding for finding in self.findings if finding.outcome.is_lost_proof):
-            required = {name for name, value in finding.outcome.check.parameters.items() if value == "any"}
-            if finding.strength is not Strength.PROVED or not required.issubset(finding.scope.names):
-                return True
+        """True if a proof of this property failed, or covers fewer values than its check requires."""
+        for outcome, claim in self.findings:
+            if outcome.proof is not None and outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE:
+                required = {name for name, value in outcome.check.parameters.items() if value == "any"}
+                covered = {free.name for free in claim.scope.free if free.maximum is None}
+                if claim.evidence is not Evidence.PROVED or not required <= covered:
+                    return True
         return False
 
     @property
     def _open_searches(self) -> int:
-        """The number of searches that stopped before they decided the property, although they should have finished."""
+        """The number of the suite's searches that should have decided the property, but stopped before."""
+        stopped = [outcome for outcome, claim in self.findings if claim.evidence is Evidence.INCONCLUSIVE]
         return len(
-            {
-                finding.outcome.check.name
-                for finding in self.findings
-                if isinstance(finding.result.verdict, Inconclusive)
-                and finding.outcome.problems
-                and finding.outcome.proof is None
-            }
+            {item.check.name for item in stopped if item.problems and item.proof is None and not item.check_to_add}
         )
-
-
-def _describe_violation(findings: Sequence[CheckedProperty]) -> str:
-    traces = [finding.result.verdict.trace for finding in findings if isinstance(finding.result.verdict, Violated)]
-    shortest = min(traces, key=len)
-    return f"violated with {format_parameters(shortest.parameters)}" if shortest.parameters else "violated"
-
-
-def _describe_proof(proofs: Sequence[CheckedProperty], *, is_lost: bool) -> str:
-    best = max(proofs, key=lambda finding: (finding.scope.is_any_size, len(finding.scope.free)))
-    if best.scope.is_any_size:
-        scope = "for any size"
-    elif best.scope.free:
-        scope = format_full_scope(best.scope)
-    else:
-        scope = f"only {_describe_instances([best.model])}" if is_lost else _describe_instances([best.model])
-    return f"proved {scope}".rstrip() + format_assumptions([best.result.proof])
-
-
-def _describe_searches(searches: Sequence[CheckedProperty], *, has_proof: bool) -> str:
-    models = [finding.model for finding in searches]
-    if has_proof:
-        # The proof gives the scope, so the sizes suffice.
-        return f"searched {_describe_nodes(models) or _describe_instances(models)}".rstrip()
-    if all(finding.result.kind == "reachable" for finding in searches):
-        verdict = "reached"
-    elif any(isinstance(finding.result.verdict, HoldsWithinBounds) for finding in searches):
-        verdict = HoldsWithinBounds.name
-    else:
-        verdict = Holds.name
-    return f"{verdict} {_describe_instances(models)}".rstrip()
-
-
-def _describe_no_evidence(findings: Sequence[CheckedProperty]) -> str:
-    if all(finding.result.cannot_fail is not None for finding in findings):
-        return f"cannot fail {_describe_instances([finding.model for finding in findings])}".rstrip()
-    is_open = any(isinstance(finding.result.verdict, Inconclusive) for finding in findings)
-    return Inconclusive.name if is_open else Vacuous.name
-
-
-def _describe_instances(models: Sequence[ModelFacts]) -> str:
-    """Describe the sizes and integer parameters of some instances: `on 3 nodes with max_version=2`."""
-    configurations = {(model.size, *model.numbers.values()) for model in models}
-    values: dict[str, set[int]] = {}
-    for model in models:
-        # Injected faults add parameters to some instances.
-        for name, value in model.numbers.items():
-            values.setdefault(name, set()).add(value)
-    varying = sum(len(options) > 1 for options in (*values.values(), {model.size for model in models}))
-    if values and varying > 1:
-        # Ranges would suggest that every combination was searched.
-        largest = format_parameters({name: max(options) for name, options in values.items()})
-        numbers = f"in {len(configurations)} configurations up to {largest}"
-    elif values:
-        numbers = f"with {', '.join(f'{name}={_format_values(options)}' for name, options in values.items())}"
-    else:
-        numbers = ""
-    return f"{_describe_nodes(models)} {numbers}".strip()
-
-
-def _describe_nodes(models: Sequence[ModelFacts]) -> str:
-    """Describe the sizes of some instances, as in `on 2 to 4 servers`, or return "" if the model has no nodes."""
-    name = models[0].nodes
-    sizes = {model.size for model in models}
-    if name is None:
-        return ""
-    return f"for {name}=1" if sizes == {1} else f"on {_format_values(sizes)} {plural_node_noun(name)}"
-
-
-def _format_values(values: set[int]) -> str:
-    """Format integers as `3`, `2 to 4` or `3 and 5`."""
-    ordered = sorted(values)
-    is_range = len(ordered) > 2 and ordered[-1] - ordered[0] == len(ordered) - 1
-    return f"{ordered[0]} to {ordered[-1]}" if is_range else join_names([str(value) for value in ordered])

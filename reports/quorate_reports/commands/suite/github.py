@@ -12,7 +12,7 @@ from quorate.data.errors import QuorateError, Span, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
-from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings, stale_message
+from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
@@ -45,20 +45,20 @@ def write_for_github(report: SuiteReport, text: SuiteTextWriter) -> None:
 
 
 def github_annotations(report: SuiteReport) -> Iterator[str]:
-    """Yield an error for each unexpected result, change and stale check, and notices of the expected violations."""
+    """Yield an error for lost claims and each unexpected result and change, and notices of expected violations."""
+    if report.losses:
+        yield annotation("error", "\n".join(report.losses), title="Lost claims")
     for outcome in report.failures:
         trace = outcome.counterexample
         headline = [trace_headline(trace)] if trace is not None and outcome.is_unexpected_violation else []
         lines = [*headline, *list_findings(outcome), outcome.error, f"reproduce: {outcome.check.command}"]
-        title = f"{_failure_kind(outcome)}: {outcome.check.name}"
+        title = f"{_failure_kind(outcome)}: {outcome.check.label}"
         yield annotation("error", "\n".join(filter(None, lines)), title=title, span=_locate(outcome))
     for change in report.result.changes:
         title = f"Behavior changed: {change.title}"
         yield annotation("error", "\n".join(change.lines), title=title, span=_locate(change.checks[0]))
-    for name in report.result.stale:
-        yield annotation("error", stale_message(name), title=name)
     expected = [outcome.check for outcome in report.outcomes if outcome.is_expected_violation]
-    if known := [check.name for check in expected if check.is_known_violation]:
+    if known := [check.label for check in expected if check.is_known_violation]:
         message = f"These checks find a known violation: {join_names(known)}"
         yield annotation("notice", message, title=pluralize(len(known), "known violation"))
     if caught := [check.model for check in expected if check.is_broken_variant]:
@@ -84,7 +84,7 @@ def _diagram_sections(report: SuiteReport) -> Iterator[str]:
             yield _diagram_section(_failure_kind(outcome), outcome, outcome.counterexample)
     for change in report.result.changes:
         for heading, trace in change.executions:
-            yield f"\n**{heading}** ({code_span(change.checks[0].check.name)})\n\n{_mermaid(trace)}"
+            yield f"\n**{heading}** ({code_span(change.checks[0].check.label)})\n\n{_mermaid(trace)}"
     for outcome in report.outcomes:
         if outcome.is_expected_violation and outcome.counterexample is not None:
             kind = "Known violation" if outcome.check.is_known_violation else "Expected violation"
@@ -92,7 +92,7 @@ def _diagram_sections(report: SuiteReport) -> Iterator[str]:
 
 
 def _diagram_section(kind: str, outcome: CheckOutcome, trace: Trace) -> str:
-    heading = f"\n**{kind}: {code_span(outcome.check.name)}**: {escape_markdown(trace_headline(trace))}\n\n"
+    heading = f"\n**{kind}: {code_span(outcome.check.label)}**: {escape_markdown(trace_headline(trace))}\n\n"
     if outcome.is_expected_violation:
         return f"{heading}<details><summary>Diagram</summary>\n\n{_mermaid(trace)}\n</details>\n"
     return heading + _mermaid(trace)

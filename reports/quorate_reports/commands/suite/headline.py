@@ -11,17 +11,32 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
+from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import failure_label
 
+MAX_NAMED_LOSSES = 3
+
 
 def format_suite_headline(result: SuiteResult) -> str:
-    return printable(f"{result.answer.capitalize()}: {_reason(result)}")
+    answer = result.answer.capitalize() + (" (partial run)" if result.is_partial else "")
+    if not _is_weaker(result):
+        return printable(f"{answer}: {_reason(result)}")
+    losses = describe_losses(result.lost_claims, with_checks=False)
+    if len(losses) > MAX_NAMED_LOSSES:
+        losses[MAX_NAMED_LOSSES:] = [f"and {len(losses) - MAX_NAMED_LOSSES} more"]
+    return f"{answer}, but claims were lost: {'; '.join(losses)}"
 
 
 def headline_style(result: SuiteResult) -> str:
+    if _is_weaker(result):
+        return WARN
     return {SuiteAnswer.VERIFIED: GOOD, SuiteAnswer.UNDECIDED: WARN}.get(result.answer, BAD)
+
+
+def _is_weaker(result: SuiteResult) -> bool:
+    return result.answer is SuiteAnswer.VERIFIED and bool(result.lost_claims)
 
 
 def _reason(result: SuiteResult) -> str:
@@ -51,7 +66,9 @@ def _describe_violations(violations: Sequence[CheckOutcome]) -> str:
 
 
 def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
-    if lost := sum(outcome.is_lost_proof for outcome in failures):
+    if lost := sum(
+        outcome.proof is not None and outcome.has_run and outcome.exit_code == Exit.INCONCLUSIVE for outcome in failures
+    ):
         return "a proof does not pass" if lost == 1 else f"{lost} proofs do not pass"
     unfinished = sum(outcome.exit_code == Exit.INCONCLUSIVE for outcome in failures)
     return f"{pluralize(unfinished, 'check')} did not finish"
@@ -60,8 +77,8 @@ def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
 def _caveat(result: SuiteResult) -> str | None:
     if any(outcome.differences for outcome in result.outcomes):
         return "the behavior changed"
-    if result.stale:
-        return "the suite lacks checks that the baseline has"
+    if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):
+        return "no property was decided"
     passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]
     if passed and all(outcome.is_sampled for outcome in passed):
         return "the behavior was only sampled"

@@ -106,6 +106,7 @@ def render_suite_page(report: SuiteReport) -> str:
         totals=count_checks(report),
         summary=report.summary,
         notes=[printable(note) for note in report.notes],
+        losses=report.losses,
         failures=failures,
         changes=changes,
         known_violations=known,
@@ -128,7 +129,7 @@ def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[Fail
         trace = next(iter(obligation_traces(outcome)), outcome.counterexample)
         section = FailureSection(
             anchor=anchors[id(outcome)],
-            name=printable(outcome.check.name),
+            name=printable(outcome.check.label),
             lines=_printable_lines(list_findings(outcome)),
             error="\n".join(_printable_lines((outcome.error or "").splitlines())),
             check_to_add="\n".join(_printable_lines((outcome.check_to_add or "").splitlines())),
@@ -154,7 +155,7 @@ def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
 def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
     assert outcome.counterexample is not None
     check = outcome.check
-    name = check.name if check.is_known_violation else check.model
+    name = check.label if check.is_known_violation else check.model
     bug = "" if outcome.model is None or check.is_known_violation else first_paragraph(outcome.model.doc)
     return ViolationSection(anchor, printable(name), bug, printable(check.command), _figure(outcome.counterexample))
 
@@ -171,7 +172,7 @@ def _check_row(outcome: CheckOutcome, anchor: str) -> CheckRow:
         style = BAD if outcome.is_unexpected_violation or outcome.error else WARN
     states = "" if outcome.counts is None else f"{outcome.counts.distinct:,}"
     time = format_duration(outcome.seconds) if outcome.has_run else ""
-    return CheckRow(printable(outcome.check.name), anchor, style, outcome.label, states, time)
+    return CheckRow(printable(outcome.check.label), anchor, style, outcome.label, states, time)
 
 
 def _printable_lines(lines: Sequence[str]) -> tuple[str, ...]:

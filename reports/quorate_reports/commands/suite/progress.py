@@ -17,7 +17,8 @@ from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
 from quorate.data.results import Progress
 from quorate_reports.cli.progress import StatusLine
-from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
+from quorate_reports.commands.suite.table import outcome_mark, outcome_style
+from quorate_reports.text.console import DIM, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration, format_rate
 
@@ -96,13 +97,14 @@ class SuiteProgressTable:
 
     def on_finished(self, outcome: CheckOutcome) -> None:
         """Record a check's outcome, and print it if there is no live display."""
-        self.running.pop(outcome.check.name, None)
-        (self.passed if outcome.is_as_expected else self.failed).append(outcome)
+        self.running.pop(outcome.check.label, None)
+        (self.failed if outcome.problems else self.passed).append(outcome)
         is_due = self.clock() - self.last_line_time > MAX_SILENT_SECONDS
         if self.live is None and (self.verbose or outcome.problems or is_due):
             self.last_line_time = self.clock()
-            mark = "✓" if outcome.is_as_expected else "✗"
-            summary = f"{mark} {outcome.check.name} ({outcome.label}, {format_duration(outcome.seconds)})"
+            summary = (
+                f"{outcome_mark(outcome)} {outcome.check.label} ({outcome.label}, {format_duration(outcome.seconds)})"
+            )
             self.page.line(f"{self._heading()}: {printable(summary)}", wraps=False)
 
     def clear(self) -> None:
@@ -125,25 +127,23 @@ class SuiteProgressTable:
         table.add_column("depth", justify="right")
         table.add_column("verdict", min_width=8)
         table.add_column("check", no_wrap=True, overflow="ellipsis")
-        for outcome in self.failed[-MAX_FAILED_ROWS:]:
-            self._add_finished_row(table, outcome, "✗", BAD)
-        for outcome in self.passed[-MAX_PASSED_ROWS:]:
-            self._add_finished_row(table, outcome, "✓", GOOD)
+        for outcome in (*self.failed[-MAX_FAILED_ROWS:], *self.passed[-MAX_PASSED_ROWS:]):
+            self._add_finished_row(table, outcome)
         for name, (start, progress) in list(self.running.items()):
             self._add_running_row(table, name, self.clock() - start, progress)
         return table
 
     @staticmethod
-    def _add_finished_row(table: Table, outcome: CheckOutcome, mark: str, style: str) -> None:
+    def _add_finished_row(table: Table, outcome: CheckOutcome) -> None:
         counts = outcome.counts
         table.add_row(
-            Text(mark, style),
+            Text(outcome_mark(outcome), outcome_style(outcome)),
             format_duration(outcome.seconds),
             "" if counts is None else f"{counts.distinct:,}",
             "",
             "" if counts is None else f"{counts.depth:,}",
             Text(outcome.label),
-            Text(printable(outcome.check.name)),
+            Text(printable(outcome.check.label)),
         )
 
     @staticmethod

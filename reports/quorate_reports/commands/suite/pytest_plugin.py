@@ -57,15 +57,30 @@ class SuiteFile(pytest.File):
 
     def collect(self) -> Iterator[pytest.Item]:
         """Yield one item per check, with parameter sweeps expanded."""
-        from quorate.analyses.suite.run import load_suites
+        from quorate.analyses.suite.run import find_removed_checks, load_suites
         from quorate.data.errors import QuorateError
 
         try:
             [suite] = load_suites([self.path])
+            removed = find_removed_checks(suite)
         except QuorateError as error:
             raise self.CollectError(error.message) from None
         for check in suite.checks:
-            yield SuiteItem.from_parent(self, name=check.name, suite=suite, check=check)
+            yield SuiteItem.from_parent(self, name=check.label, suite=suite, check=check)
+        if removed:
+            yield RemovedChecksItem.from_parent(self, name="baseline", message="\n".join(map(str, removed)))
+
+
+class RemovedChecksItem(pytest.Item):
+    """The failing item of a suite that lacks checks of its baseline."""
+
+    def __init__(self, *, message: str, **kwargs: Any) -> None:
+        super().__init__(**kwargs)
+        self.message = message
+        self.add_marker("quorate")
+
+    def runtest(self) -> None:
+        pytest.fail(f"{self.message}\nif that is intended, run `quorate test --update`", pytrace=False)
 
 
 class SuiteItem(pytest.Item):
@@ -89,6 +104,8 @@ class SuiteItem(pytest.Item):
         from quorate_reports.commands.suite.report import list_findings
 
         outcome = run_single_check(self.suite, self.check)
+        if outcome.warning is not None:
+            self.add_report_section("call", "quorate", outcome.warning)
         if outcome.is_as_expected:
             return
         lines = [*list_findings(outcome), *([outcome.error] if outcome.error else [])]
@@ -105,4 +122,4 @@ class SuiteItem(pytest.Item):
         return super().repr_failure(excinfo, style)
 
     def reportinfo(self) -> tuple[Path, int | None, str]:
-        return self.path, None, self.check.name
+        return self.path, None, self.check.label

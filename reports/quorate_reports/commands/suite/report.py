@@ -2,24 +2,27 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 from xml.sax.saxutils import escape, quoteattr
 
 from quorate.analyses.suite.baseline import COUNT_FIELDS
+from quorate.analyses.suite.claims import ASSERTION, SuiteClaim
 from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.nouns import pluralize
-from quorate.data.reasons.advice import BigChecksSkipped, StaleBaselineEntry, describe_note
+from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
+from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.summary import RunSummary, summarize
+from quorate_reports.commands.suite.table import outcome_mark
 from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration
@@ -44,6 +47,10 @@ class SuiteReport:
     def style(self) -> str:
         return headline_style(self.result)
 
+    @property
+    def losses(self) -> list[str]:
+        return describe_losses(self.result.lost_claims)
+
     @cached_property
     def summary(self) -> RunSummary:
         return summarize(self.result.suites, self.outcomes, self.result.vacuous or ())
@@ -52,6 +59,8 @@ class SuiteReport:
     def notes(self) -> list[str]:
         result = self.result
         notes = list(result.notes)
+        accepted = [loss for update in result.updates for loss in update.accepted]
+        notes += [f"accepted: {line}" for line in describe_losses(accepted)]
         if result.left_out:
             notes.append(describe_note(BigChecksSkipped(result.left_out)))
         if result.is_partial:
@@ -90,7 +99,8 @@ def list_findings(outcome: CheckOutcome, *, with_differences: bool = True) -> tu
     notes = () if outcome.upgrade_note is None else (f"note: {outcome.upgrade_note}",)
     if not with_differences or (outcome.problems and outcome.counterexample is not None):
         return (*outcome.problems, *notes)
-    return (*outcome.problems, *notes, *(f"baseline: {difference}" for difference in outcome.differences))
+    losses = [f"lost: {line}" for line in describe_losses(outcome.lost, with_checks=False)]
+    return (*outcome.problems, *losses, *notes, *(f"baseline: {difference}" for difference in outcome.differences))
 
 
 def report_to_data(report: SuiteReport) -> dict[str, Any]:
@@ -101,6 +111,8 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "seconds": report.result.seconds,
         "checks": [_outcome_to_data(outcome) for outcome in report.outcomes],
         "stale": list(report.result.stale),
+        "partial": report.result.is_partial,
+        "lost_claims": [asdict(loss) for loss in report.result.lost_claims],
         "new": list(report.result.new),
         "left_out": report.result.left_out,
         "cannot_fail": None
@@ -117,10 +129,11 @@ def _vacuous_to_data(item: VacuousInvariant) -> dict[str, Any]:
 def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
     counts, walks, trace = outcome.counts, outcome.walks, outcome.counterexample
     violated = None if counts is None else counts.property
-    if walks is not None and trace is not None:
+    if (walks is not None or outcome.has_further_violation) and trace is not None:
         violated = trace.property or trace.kind
     return {
         "name": outcome.check.name,
+        "label": outcome.check.label,
         "model": outcome.check.model,
         "parameters": dict(outcome.check.parameters),
         "expected": outcome.check.verdict,
@@ -132,12 +145,24 @@ def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
         "states": None if counts is None else {name: getattr(counts, name) for name in COUNT_FIELDS},
         "walks": None if walks is None else {"seed": walks.seed, "count": walks.count, "longest": walks.longest},
         "digest": None if counts is None else counts.digest or None,
+        "claims": [
+            _claim_to_data(claim) for claim in outcome.claims if claim.evidence.is_decided and claim.kind != ASSERTION
+        ],
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "upgrade_note": outcome.upgrade_note,
         "warning": outcome.warning,
         "error": outcome.error,
         "trace": None if trace is None else trace_to_data(trace),
+    }
+
+
+def _claim_to_data(claim: SuiteClaim) -> dict[str, Any]:
+    return {
+        "subject": claim.subject.name,
+        "fingerprint": claim.subject.digest,
+        "evidence": claim.evidence.value,
+        "scope": claim.scope.to_data(lambda assumption: assumption.name),
     }
 
 
@@ -148,22 +173,18 @@ def format_junit(report: SuiteReport) -> str:
     lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
     lines.append(f"  <testsuite name={_xml_attr(report.result.name)} {totals}>")
     for outcome in report.outcomes:
-        case = f"classname={_xml_attr(_junit_classname(outcome.check.model))} name={_xml_attr(outcome.check.name)}"
+        case = f"classname={_xml_attr(_junit_classname(outcome.check.model))} name={_xml_attr(outcome.check.label)}"
         lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
         if not outcome.is_as_expected:
             details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
             message = _xml_attr(list_findings(outcome)[0])
             lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
         lines.append("    </testcase>")
-    for name in report.result.stale:
-        lines.append(f'    <testcase classname="baseline" name={_xml_attr(name)}>')
-        lines.append(f"      <failure message={_xml_attr(stale_message(name))}/>")
+    for loss in report.result.removed:
+        lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')
+        lines.append(f"      <failure message={_xml_attr(str(loss))}/>")
         lines.append("    </testcase>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
-
-
-def stale_message(name: str) -> str:
-    return describe_note(StaleBaselineEntry(name, "the baseline"))
 
 
 def _junit_classname(model: str) -> str:
@@ -186,8 +207,8 @@ def format_markdown(report: SuiteReport) -> str:
     ordered = sorted(report.outcomes, key=lambda outcome: outcome.is_as_expected)
     rows = [
         (
-            "✓" if outcome.is_as_expected else "✗",
-            code_cell(outcome.check.name),
+            outcome_mark(outcome),
+            code_cell(outcome.check.label),
             outcome.label,
             "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
             format_duration(outcome.seconds),
@@ -196,7 +217,7 @@ def format_markdown(report: SuiteReport) -> str:
         for outcome in ordered
     ]
     rows += [
-        ("✗", code_cell(name), "stale", "", "", escape_markdown(stale_message(name))) for name in report.result.stale
+        ("~", code_cell(loss.check), "stale", "", "", escape_markdown(str(loss))) for loss in report.result.removed
     ]
     lines = [f"**{escape_markdown(report.headline)}** ({count_checks(report)})", ""]
     for row in report.summary.rows:
@@ -218,7 +239,7 @@ def count_checks(report: SuiteReport) -> str:
     parts = [f"{failed} of {checks} not as expected" if failed else f"{checks} as expected"]
     if unfinished := sum(outcome.is_interrupted for outcome in report.outcomes):
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
-    if changed := sum(bool(outcome.differences) and not outcome.problems for outcome in finished):
+    if changed := sum(not outcome.is_as_expected and not outcome.problems for outcome in finished):
         parts.append(f"{changed} different from the baseline")
     if sampled := sum(outcome.is_sampled for outcome in finished):
         parts.append(f"{sampled} only sampled")

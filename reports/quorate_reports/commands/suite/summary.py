@@ -8,14 +8,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.analyses.suite.checks import PropertyCheck
+from quorate.analyses.suite.claims import ASSERTION, Evidence, SuiteClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.vacuity import VacuousInvariant
+from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
-from quorate.data.trace import violation_name
-from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
-from quorate_reports.commands.suite.evidence import CheckedProperty, PropertyEvidence, Strength
+from quorate.data.trace import TEMPORAL_KINDS, violation_name
+from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
 
@@ -41,7 +42,7 @@ class RunSummary:
 def summarize(
     suites: Sequence[Suite], outcomes: Sequence[CheckOutcome], vacuous: Sequence[VacuousInvariant] = ()
 ) -> RunSummary:
-    """Summarize a run. Verdicts and scopes come from the results alone; a suite's notes only add to them."""
+    """Summarize a run. Verdicts and scopes come from the claims alone; a suite's notes only add to them."""
     rows: list[SummaryRow] = []
     remarks = []
     for suite in suites:
@@ -59,39 +60,49 @@ def summarize(
             remarks.append(f"Cannot fail in any configuration{where}: {', '.join(invariants)}")
         if violations := _known_violations(own):
             remarks.append(f"Known violation{'s' if violations[1:] else ''}{where}: {', '.join(violations)}")
+        if scenarios := _bounded_scenarios(own):
+            remarks.append(f"Forbidden within the bounds{where}: {', '.join(dict.fromkeys(scenarios))}")
         if topics := _not_checked(correct):
             remarks.append(f"Not checked{where}: {', '.join(topics)}")
     return RunSummary(tuple(rows), tuple(map(printable, [*remarks, *_count_variants(outcomes)])))
 
 
 def _collect_evidence(outcomes: Sequence[CheckOutcome]) -> list[PropertyEvidence]:
-    """Group the results by model and property, keeping the highlighted and the violated properties."""
-    groups: dict[tuple[str, str], list[CheckedProperty]] = {}
+    """Group the claims by model and property, keeping the highlighted and the violated properties."""
+    groups: dict[tuple[str, str], list[tuple[CheckOutcome, SuiteClaim]]] = {}
     for outcome in outcomes:
-        for item in outcome.properties if outcome.model is not None else ():
-            assert outcome.model is not None
-            # The instances of a per-node property share one line.
-            name = item.name.partition("(")[0]
-            groups.setdefault((outcome.model.lineage[0], name), []).append(CheckedProperty(outcome, item))
+        if outcome.model is None or not isinstance(outcome.check, PropertyCheck):
+            continue
+        for claim in (claim for claim in outcome.claims if claim.kind != ASSERTION):
+            # The instances of a per-node property share one line, unless the check selects only some.
+            name = claim.subject.name if claim.subject.name in outcome.check.properties else claim.property_name
+            groups.setdefault((outcome.model.lineage[0], name), []).append((outcome, claim))
     evidence = [PropertyEvidence(name, tuple(findings)) for (_, name), findings in groups.items()]
     listed = [item for item in evidence if _is_listed(item)]
     return [item for item in listed if not any(_is_represented_by(item, other) for other in listed)]
 
 
 def _is_listed(evidence: PropertyEvidence) -> bool:
-    highlights = [finding.outcome.check.origin.highlight for finding in evidence.findings]
-    if evidence.strength is Strength.VIOLATED or any(evidence.name in highlight for highlight in highlights):
+    highlights = [outcome.check.origin.highlight for outcome, _ in evidence.findings]
+    claim = evidence.claims[0]
+    if evidence.strongest is Evidence.VIOLATED or any(
+        claim.property_name in names or evidence.name in names for names in highlights
+    ):
         return True
-    return not all(highlights) and evidence.findings[0].result.kind != "reachable"
+    return not all(highlights) and claim.kind != "reachable"
 
 
-def _is_represented_by(evidence: PropertyEvidence, other: PropertyEvidence) -> bool:
-    """Return True if `other` concerns a base class, and the subclass adds neither a stronger verdict nor bad news."""
-    if other.name != evidence.name or other.model.lineage[0] not in evidence.model.lineage[1:]:
+def _is_represented_by(evidence: PropertyEvidence, base: PropertyEvidence) -> bool:
+    """Return True if a base class's line is also true of its subclass, which adds no stronger verdict or bad news."""
+    if base.name != evidence.name or base.model.lineage[0] not in evidence.model.observed:
         return False
-    if evidence.strength is Strength.VIOLATED:
-        return other.strength is Strength.VIOLATED
-    return evidence.strength <= other.strength and (evidence.is_settled or not other.is_settled)
+    if evidence.claims[0].subject != base.claims[0].subject:
+        return False
+    # A write to an added variable can turn a stuttering step into one that counts for fairness.
+    if evidence.claims[0].kind in TEMPORAL_KINDS and set(evidence.model.variables) - set(base.model.variables):
+        return False
+    is_stronger = BY_WEIGHT.index(evidence.strongest) > BY_WEIGHT.index(base.strongest)
+    return not is_stronger and (evidence.is_settled or not base.is_settled)
 
 
 def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
@@ -100,7 +111,7 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     lines_per_property = Counter(item.name for item in evidence)
     groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
     for item in evidence:
-        has_own_row = item.name in item.check.origin.highlight or item.strength is Strength.VIOLATED
+        has_own_row = item.name in item.check.origin.highlight or item.strongest is Evidence.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
         groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
     for (label, _, verdict, style, assumptions), (first, *others) in groups.items():
@@ -121,10 +132,9 @@ def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:
 
 def _not_checked(outcomes: Sequence[CheckOutcome]) -> list[str]:
     """Return the topics that the suite's author lists, preceded by progress if no check has a liveness property."""
-    results = [item for outcome in outcomes for item in outcome.properties]
-    has_liveness = any(item.kind in LIVENESS_KINDS for item in results)
-    has_passed = any(isinstance(item.verdict, Holds | HoldsWithinBounds | Proved) for item in results)
-    has_passed = has_passed or any(outcome.is_sampled for outcome in outcomes)
+    claims = [claim for outcome in outcomes for claim in outcome.claims]
+    has_liveness = any(claim.kind in LIVENESS_KINDS for claim in claims)
+    has_passed = any(claim.evidence.is_passing for claim in claims)
     topics = ["progress"] if has_passed and not has_liveness else []
     topics += [topic for outcome in outcomes for topic in outcome.check.origin.notes.not_checked]
     return list(dict.fromkeys(topics))
@@ -137,16 +147,37 @@ def _describe_vacuous(invariant: VacuousInvariant) -> str:
 
 
 def _known_violations(outcomes: Sequence[CheckOutcome]) -> list[str]:
-    """Return the names of the properties that correct models violate as expected."""
-    names = [
-        outcome.check.violates or violation_name(outcome.counterexample)
-        for outcome in outcomes
-        if isinstance(outcome.check, PropertyCheck)
-        and outcome.check.is_known_violation
-        and outcome.is_expected_violation
-        and outcome.counterexample is not None
+    """Describe the expected violations of correct models."""
+    passing = [claim for outcome in outcomes for claim in outcome.claims if claim.evidence.is_passing]
+    phrases = []
+    for outcome in outcomes:
+        if not (outcome.check.is_known_violation and outcome.is_expected_violation and outcome.counterexample):
+            continue
+        for claim in (claim for claim in outcome.claims if claim.evidence is Evidence.VIOLATED):
+            name = violation_name(outcome.counterexample) if claim.kind == "fault" else claim.property_name
+            phrases.append(name + _distinguish(claim, passing))
+    return list(dict.fromkeys(phrases))
+
+
+def _distinguish(violation: SuiteClaim, passing: Sequence[SuiteClaim]) -> str:
+    """Name the parameters in which a violation differs from the nearest configuration in which its property holds."""
+    differences = [
+        [f"{name}={value}" for name, value in violation.scope.fixed.items() if claim.scope.fixed.get(name) != value]
+        for claim in passing
+        if claim.property_name == violation.property_name
     ]
-    return list(dict.fromkeys(names))
+    nearest = min(differences, key=len, default=[])
+    return f" with {join_names(nearest)}" if nearest else ""
+
+
+def _bounded_scenarios(outcomes: Sequence[CheckOutcome]) -> list[str]:
+    """Return the scenarios whose last step might be possible without the model's bounds."""
+    return [
+        f'"{outcome.check.title or claim.subject.name}"'
+        for outcome in outcomes
+        for claim in outcome.claims
+        if claim.evidence is Evidence.FORBIDDEN and claim.scope.bounds and not outcome.problems
+    ]
 
 
 def _count_variants(outcomes: Sequence[CheckOutcome]) -> Iterator[str]:

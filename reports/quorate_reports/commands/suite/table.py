@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import textwrap
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeAlias
@@ -22,8 +24,7 @@ TableRow: TypeAlias = Sequence[Segment]
 RowGroup: TypeAlias = tuple[TableRow, Sequence[TableRow]]
 """A full-width heading, omitted if empty, and the rows below it."""
 BOUNDED_LABEL, VACUOUS_LABEL = "holds*", "cannot fail"
-MAX_ALIGNED_VERDICT = 70
-"""The width up to which verdicts share a column. A longer one would push all assumptions off the screen."""
+MAX_SUMMARY_WIDTH = 120
 LEGEND = {
     BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
     VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
@@ -41,22 +42,41 @@ class SavedViolation(NamedTuple):
 
 
 def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
-    """Write one line per row. On a terminal that is too narrow, a row's assumptions move to a second line."""
+    """Write one line per row. If the lines would be too long, rows with equal assumptions share a line below them."""
+    width = min(page.width, MAX_SUMMARY_WIDTH) if page.stream.isatty() else MAX_SUMMARY_WIDTH
     title_width = max(text_width(row.title) for row in rows) + 3
-    verdict_widths = [text_width(row.verdict) for row in rows]
-    verdict_width = max((width for width in verdict_widths if width <= MAX_ALIGNED_VERDICT), default=0) + 3
-    total_width = title_width + max(verdict_widths) + 3 + max(text_width(row.assumptions) for row in rows)
-    is_narrow = page.stream.isatty() and total_width > page.width
-    for row in rows:
-        title = row.title + " " * (title_width - text_width(row.title))
-        if is_narrow:
-            indent = min(title_width, page.width // 2)
-            page.line(title, (row.verdict, row.style), hang=indent)
-            if row.assumptions:
-                page.line((row.assumptions, DIM), indent=indent, hang=0)
-        else:
-            gap = " " * max(3, verdict_width - text_width(row.verdict))
-            page.line(title, (row.verdict, row.style), gap, (row.assumptions, DIM), wraps=False)
+    verdict_width = max(text_width(row.verdict) for row in rows) + 3
+    if title_width + verdict_width + max(text_width(row.assumptions) for row in rows) <= width:
+        for row in rows:
+            verdict = (_padded(row.verdict, verdict_width) if row.assumptions else row.verdict, row.style)
+            page.line(_padded(row.title, title_width), verdict, (row.assumptions, DIM), wraps=False)
+        return
+    indent = min(title_width, width // 2)
+    for number, (assumptions, group) in enumerate(itertools.groupby(rows, key=lambda row: row.assumptions)):
+        if number:
+            page.blank()
+        for row in group:
+            first, *rest = textwrap.wrap(row.verdict, width - indent, break_on_hyphens=False)
+            page.line(_padded(f"{row.title} ", indent), (first, row.style), wraps=False)
+            for line in rest:
+                page.line((line, row.style), indent=indent, wraps=False)
+        for line in textwrap.wrap(assumptions and f"assuming {assumptions}", width - 2, break_on_hyphens=False):
+            page.line((line, DIM), indent=2, wraps=False)
+
+
+def outcome_style(outcome: CheckOutcome) -> str:
+    """Return the style of a check's mark. A difference from the baseline is not a failure."""
+    if outcome.is_as_expected:
+        return GOOD
+    return BAD if outcome.problems else WARN
+
+
+def outcome_mark(outcome: CheckOutcome) -> str:
+    return {GOOD: "✓", BAD: "✗", WARN: "~"}[outcome_style(outcome)]
+
+
+def _padded(text: str, width: int) -> str:
+    return text + " " * (width - text_width(text))
 
 
 def write_results(page: TextPage, outcomes: Sequence[CheckOutcome]) -> None:
@@ -80,7 +100,7 @@ def write_violations(page: TextPage, heading: str, violations: Sequence[SavedVio
 
 
 def _heading_for_check(outcome: CheckOutcome) -> TableRow:
-    return ("✓ ", GOOD) if outcome.is_as_expected else ("✗ ", BAD), printable(outcome.check.name)
+    return (f"{outcome_mark(outcome)} ", outcome_style(outcome)), printable(outcome.check.label)
 
 
 def _rows_for_check(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> list[TableRow]:

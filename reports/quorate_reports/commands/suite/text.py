@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate.analyses.suite.behavior import BehaviorChange
@@ -19,7 +20,7 @@ from quorate.language.loading.fault_budgets import load_with_faults
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces
-from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings, stale_message
+from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.commands.suite.table import SavedViolation, write_results, write_summary_rows, write_violations
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.steps import step_to_text
@@ -43,6 +44,7 @@ class SuiteTextWriter:
     errors: TextPage
     folder: Path | None
     verbose: bool
+    _folder_owners: dict[str, SuiteCheck] = field(default_factory=dict)
 
     def write(self, report: SuiteReport) -> None:
         """Write the report, and save its counterexamples and its HTML version."""
@@ -55,8 +57,10 @@ class SuiteTextWriter:
             self._write_failure(outcome, with_trace=any(outcome is other for other in report.featured_failures))
         if self.verbose:
             self._write_tables(report, violations)
-        for name in report.result.stale:
-            page.line(("stale: ", WARN), printable(stale_message(name)))
+        for line in report.losses:
+            page.line(("lost: ", WARN), line)
+        if report.losses:
+            page.blank()
         self._write_answer(report)
         for note in report.notes:
             page.line(("note: ", WARN), printable(note))
@@ -90,7 +94,7 @@ class SuiteTextWriter:
         page = self.page
         check = outcome.check
         trace = outcome.counterexample
-        page.line(("? ", WARN) if outcome.is_lost_proof else ("✗ ", BAD), printable(check.name), wraps=False)
+        page.line(("? ", WARN) if outcome.is_lost_proof else ("✗ ", BAD), printable(check.label), wraps=False)
         for finding in list_findings(outcome, with_differences=False):
             page.line(printable(finding), indent=4)
         if trace is None:
@@ -108,11 +112,16 @@ class SuiteTextWriter:
             page.line("The suite misses this bug. Add this check:", indent=4)
             page.verbatim("\n".join(map(printable, outcome.check_to_add.splitlines())), indent=8)
         if trace is not None and not isinstance(check, ReplayCheck):
-            paths = self._save_trace(check, trace, sanitize_file_name(check.name), with_graph=True)
+            paths = self._save_trace(check, trace, self._folder_name(check), with_graph=True)
             for path in (path for path in paths if path.suffix != ".dot"):
                 page.verbatim(f"saved {path}", indent=4)
         for cause in obligation_traces(outcome):
-            paths = self._save_trace(check, cause, default_out_folder(check.model).name, with_graph=False)
+            paths = self._save_trace(
+                check,
+                cause,
+                self._folder_name(check) if check.title else default_out_folder(check.model).name,
+                with_graph=False,
+            )
             for path in (path for path in paths if path.suffix == ".svg"):
                 page.verbatim(f"saved {path}", indent=4)
         page.line(("reproduce: ", DIM), check.command, indent=4, wraps=False)
@@ -134,7 +143,7 @@ class SuiteTextWriter:
         if change.executions:
             page.blank()
         for check in change.checks if self.verbose else ():
-            page.line(printable(check.check.name), indent=2, wraps=False)
+            page.line(printable(check.check.label), indent=2, wraps=False)
             self._write_differences(check.differences, "baseline: ")
         if change.command is not None:
             page.line(("full comparison: ", DIM), change.command, indent=4, wraps=False)
@@ -156,11 +165,30 @@ class SuiteTextWriter:
         for check, trace in expected:
             assert trace is not None
             out = default_out_folder(check.model)
-            label, name = (check.model, out.name) if uses[out] == 1 else (check.name, sanitize_file_name(check.name))
+            label, name = (
+                (check.model, out.name)
+                if uses[out] == 1 and not check.title
+                else (check.label, self._folder_name(check))
+            )
             paths = self._save_trace(check, trace, name, with_graph=False)
             diagram = next((path for path in paths if path.suffix == ".svg"), None)
             violations.append(SavedViolation(label, trace, diagram, check.is_known_violation))
         return violations
+
+    def _folder_name(self, check: SuiteCheck) -> str:
+        """Return a folder name that no other check has, even on a file system that ignores case."""
+        stem = sanitize_file_name(check.label)
+        names = (stem if number == 1 else f"{stem}-{number}" for number in itertools.count(1))
+        return next(name for name in names if self._folder_owners.setdefault(name.casefold(), check) is check)
+
+    def remove_old_report(self) -> None:
+        """Delete the report of an earlier run, which must not outlive this one, however it ends."""
+        if self.folder is None:
+            return
+        path = self.folder / REPORT_FILENAME
+        with OptionalStep(f"the old report {path} cannot be removed", self.report_error):
+            if path.is_file():
+                path.unlink(missing_ok=True)
 
     def _save_trace(self, check: SuiteCheck, trace: Trace, name: str, *, with_graph: bool) -> tuple[Path, ...]:
         if self.folder is None:

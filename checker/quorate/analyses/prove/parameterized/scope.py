@@ -10,7 +10,7 @@ from quorate.analyses.prove.parameterized.parametric_model import (
     declaration_diagnostic,
     node_count_parameters,
 )
-from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters, entails
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters, entails, is_satisfiable
 from quorate.data.errors import Diagnostic
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.language.model import Model
@@ -65,9 +65,22 @@ class _ScopeFinder:
         ranges = tuple(map(self._range_of, self.free))
         premises = [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
         premises += [self._in_range(entry.name, entry.minimum, entry.maximum) for entry in ranges]
-        remaining = [str(c) for c in self.conditions if not self._follows(c, premises)]
+        remaining = [c for c in self.conditions if not self._follows(c, premises)]
         fixed = tuple((name, value) for name, value in self.instance.fixed if name not in self.free)
-        return ProofScope(ranges, fixed, tuple(dict.fromkeys(remaining)))
+        capped = tuple(entry.name for entry in ranges if self._is_capped(entry, remaining, premises))
+        return ProofScope(ranges, fixed, tuple(dict.fromkeys(map(str, remaining))), capped)
+
+    def _is_capped(
+        self, entry: ParameterRange, remaining: Sequence[LoadCondition], premises: Sequence[BoolTerm]
+    ) -> bool:
+        """Return False only if the `remaining` conditions relate a parameter to others, and let it be very large."""
+        partners = [self._free_in(condition) for condition in remaining]
+        if entry.maximum is not None or {entry.name} in partners:
+            return True
+        if not any(entry.name in names for names in partners):
+            return False
+        is_large = self._in_range(entry.name, PRACTICAL_LIMIT, None)
+        return not is_satisfiable([*premises, *map(self.params.condition, remaining), is_large])
 
     def _free_in(self, condition: LoadCondition) -> Collection[str]:
         return {*parameter_names(condition.smaller), *parameter_names(condition.larger)}.intersection(self.free)
@@ -105,6 +118,9 @@ class _ScopeFinder:
         maximum = _boundary(loads, self.values[name], WIDE_INT.hi)
         # "Any number" is commonly understood to start at one, or at the minimum that the parameter declares.
         usual_minimum = max(1, self.params.resolver.minimum(name))
+        if any(condition.assumption for condition in own):
+            # An `Assume` excludes values at which the model loads, so the verdict must show it.
+            usual_minimum = self.params.resolver.minimum(name)
         is_restricted = maximum is not None or (minimum is not None and minimum > usual_minimum)
         return ParameterRange(name, minimum, maximum, name in node_count_parameters(self.model), is_restricted)
 

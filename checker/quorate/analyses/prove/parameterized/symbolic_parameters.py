@@ -108,9 +108,17 @@ class SymbolicParameters:
 
 def entails(premises: Sequence[BoolTerm], claim: BoolTerm) -> bool:
     """Return True if z3 proves an arithmetic claim from the premises."""
+    return bool(_solve([*premises, not_(claim)]) == z3.unsat)
+
+
+def is_satisfiable(formulas: Sequence[BoolTerm]) -> bool:
+    """Return True if z3 finds values that satisfy arithmetic formulas."""
+    return bool(_solve(formulas) == z3.sat)
+
+
+def _solve(formulas: Sequence[BoolTerm]) -> z3.CheckSatResult:
     context = z3.Context()
     solver = z3.Solver(ctx=context)
     solver.set("rlimit", ARITHMETIC_RLIMIT)
-    solver.add(*(to_z3_bool(formula).translate(context) for formula in (*premises, not_(claim))))
-    is_proved: bool = solver.check() == z3.unsat
-    return is_proved
+    solver.add(*(to_z3_bool(formula).translate(context) for formula in formulas))
+    return solver.check()

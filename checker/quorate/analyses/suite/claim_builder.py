@@ -1,0 +1,155 @@
+"""The translation of a check's result into claims."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, assert_never
+
+from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
+from quorate.analyses.suite.claims import ASSERTION, ClaimScope, Evidence, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, bound_fingerprints, property_fingerprints
+from quorate.analyses.suite.definitions.meaning import ModelSource
+from quorate.analyses.suite.model_facts import describe_model
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.step_sequence import SequenceResult
+from quorate.data.errors import Exit
+from quorate.data.proof_results import ProofResult
+from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.trace import Trace
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
+from quorate.language.model import Model
+
+
+def with_claims(outcome: CheckOutcome, model: Model) -> CheckOutcome:
+    """Add the facts about a check's model, and its claims."""
+    check = outcome.check
+    facts = describe_model(check, model)
+    source = ModelSource(model)
+    scope = ClaimScope(fixed=facts.values, faults=str(check.faults or ""), assumptions=check.origin.notes.assumptions)
+    if isinstance(check, ScenarioCheck):
+        claims = _scenario_claims(check, outcome, source, scope)
+    else:
+        claims = _PropertyClaims(outcome, source, scope).claims()
+    return replace(outcome, model=facts, claims=claims)
+
+
+def replay_claim(check: ReplayCheck, trace: Trace) -> SuiteClaim:
+    """Return the claim that a saved trace replays as it should."""
+    steps = [(step.action, step.arguments) for step in trace.steps]
+    content = json.dumps([str(trace.source), trace.kind, trace.property, trace.parameters, steps], sort_keys=True)
+    return SuiteClaim(check.model, Fingerprinted.of_text(check.name, content), Evidence.REPLAYED, ClaimScope(), "trace")
+
+
+def _scenario_claims(
+    check: ScenarioCheck, outcome: CheckOutcome, source: ModelSource, scope: ClaimScope
+) -> tuple[SuiteClaim, ...]:
+    assert isinstance(outcome.result, SequenceResult)
+    if outcome.result.is_bounded:
+        scope = replace(scope, bounds=bound_fingerprints(source))
+    return (
+        SuiteClaim(check.model, Fingerprinted.of_text(check.sequence), Evidence(outcome.verdict), scope, "scenario"),
+    )
+
+
+@dataclass
+class _PropertyClaims:
+    """The claims of a search, a proof or a simulation. `scope` is that of its model instance."""
+
+    outcome: CheckOutcome
+    source: ModelSource
+    scope: ClaimScope
+
+    def claims(self) -> tuple[SuiteClaim, ...]:
+        results = self.outcome.properties
+        subjects = property_fingerprints(self.source, [item.name for item in results])
+        claims = [self._claim(item, subjects[item.name]) for item in results]
+        return (*claims, *self._assertion_claims(claims))
+
+    def _claim(self, item: PropertyResult, subject: Fingerprinted) -> SuiteClaim:
+        evidence = self._evidence(item)
+        # The parameterized prover does not test whether a step invariant is trivial.
+        is_constant = (
+            evidence is Evidence.PROVED and item.kind == "step_invariant" and self._reads_no_variable(item.name)
+        )
+        is_trivial = is_constant or (item.proof is not None and item.proof.status == "trivial")
+        can_fail = item.cannot_fail is None and not is_trivial
+        return SuiteClaim(self.outcome.check.model, subject, evidence, self._scope(item, evidence), item.kind, can_fail)
+
+    def _reads_no_variable(self, name: str) -> bool:
+        predicates = [prop.predicate for prop in self.source.model._meta.model_properties() if prop.name == name]
+        return bool(predicates) and self.source.calls.names(predicates).isdisjoint(self.source.variables)
+
+    def _assertion_claims(self, claims: Sequence[SuiteClaim]) -> list[SuiteClaim]:
+        """Return a claim for each assertion, so that a baseline notices its removal."""
+        check = self.outcome.check
+        passing = [claim for claim in claims if claim.evidence.is_passing]
+        # A reduced search omits the assertions outside its slices.
+        is_reduced = isinstance(check, SearchCheck) and check.reduce
+        if self.outcome.exit_code != Exit.HOLDS or is_reduced or not check.origin.has_baseline:
+            return []
+        if isinstance(check, ProofCheck):
+            evidence = Evidence.PROVED
+            scope = replace(min(passing, key=lambda claim: len(claim.scope.free)).scope, fairness=())
+        else:
+            evidence = Evidence.SAMPLED if self.outcome.is_sampled else Evidence.SEARCHED
+            scope = replace(self.scope, bounds=self._bounds)
+        return [
+            SuiteClaim(check.model, subject, evidence, scope, ASSERTION)
+            for subject in assertion_fingerprints(self.source)
+        ]
+
+    def _evidence(self, item: PropertyResult) -> Evidence:
+        match item.verdict:
+            case Violated():
+                return Evidence.VIOLATED
+            case Proved():
+                return Evidence.VACUOUS if self.outcome.verdict == Vacuous.name else Evidence.PROVED
+            case Holds() | HoldsWithinBounds():
+                return Evidence.SEARCHED
+            case Inconclusive():
+                return (
+                    Evidence.SAMPLED if self.outcome.is_sampled and item.kind != "reachable" else Evidence.INCONCLUSIVE
+                )
+            case Vacuous():
+                return Evidence.VACUOUS
+            case _:
+                assert_never(item.verdict)
+
+    def _scope(self, item: PropertyResult, evidence: Evidence) -> ClaimScope:
+        scope = self.scope
+        if isinstance(item.verdict, Violated):
+            # A proof may find its counterexample at other parameter values.
+            values: Mapping[str, Any] = item.verdict.trace.parameters
+            return replace(scope, fixed={**scope.fixed, **values}, assumptions=())
+        # A witness depends on no bound.
+        if not evidence.is_passing or item.kind == "reachable":
+            return scope
+        if item.fairness:
+            scope = replace(scope, fairness=self._fairness)
+        if item.proof is None:
+            return replace(scope, bounds=() if isinstance(item.verdict, Holds) else self._bounds)
+        proved = item.proof.scope
+        return replace(
+            scope,
+            fixed={name: value for name, value in scope.fixed.items() if name not in proved.names} | dict(proved.fixed),
+            free=proved.free,
+            conditions=proved.conditions,
+            bounds=self._bounds if item.proof.bounds else (),
+            possible_failures=tuple(sorted(item.proof.possible_failures)),
+        )
+
+    @cached_property
+    def _bounds(self) -> tuple[Fingerprinted, ...]:
+        result = self.outcome.result
+        if isinstance(result, ProofResult):
+            return bound_fingerprints(self.source, [bound for bound in result.bounds if not bound.lifted_by] or None)
+        assert isinstance(result, CheckResult)
+        is_bounded = result.states.cut or any(isinstance(item.verdict, HoldsWithinBounds) for item in result.properties)
+        return bound_fingerprints(self.source) if is_bounded else ()
+
+    @cached_property
+    def _fairness(self) -> tuple[Fingerprinted, ...]:
+        return self.source.fairness()

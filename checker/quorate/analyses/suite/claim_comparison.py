@@ -1,0 +1,106 @@
+"""The comparison of a check's claims with those that its baseline records."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from quorate.analyses.suite.baseline import CheckRecord
+from quorate.analyses.suite.claims import ClaimScope, Evidence, Fingerprinted, LostClaim, SuiteClaim
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.data.errors import join_names
+from quorate.data.proof_scope import ParameterRange
+
+
+def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_states: bool) -> tuple[LostClaim, ...]:
+    """Return each way in which the claims of `outcome` fail to imply the recorded ones.
+
+    `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
+    """
+    variables = () if outcome.model is None else outcome.model.variables
+    comparison = _ClaimComparison(outcome.check.label, _renamings(recorded.variables, variables), has_same_states)
+    unmatched = list(outcome.claims)
+    changed = []
+    losses: list[LostClaim] = []
+    for old in recorded.claims or ():
+        same = [new for new in unmatched if comparison.means_the_same(old.subject, new.subject)]
+        # A property keeps its claim under a new name, but not if its old name now stands for something else.
+        namesakes = [new for new in same if new.subject.name == old.subject.name]
+        is_renamed = all(new.subject.name != old.subject.name for new in outcome.claims)
+        if matches := same if is_renamed else namesakes:
+            unmatched.remove(matches[0])
+            losses += comparison.compare(old, matches[0])
+        # A violation that has disappeared is the concern of the check's expected verdict.
+        elif old.evidence is not Evidence.VIOLATED or not is_renamed:
+            changed.append(old.subject.name)
+    for name in changed:
+        if any(new.subject.name == name for new in unmatched):
+            losses.append(LostClaim(comparison.check, "redefined", name, "was redefined"))
+        else:
+            losses.append(LostClaim(comparison.check, "removed", name, "is no longer checked"))
+    return tuple(dict.fromkeys(losses))
+
+
+def _renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
+    """Pair each variable that has disappeared with the new one that is declared in its place."""
+    pairs = zip(old, new, strict=True) if len(old) == len(new) else ()
+    return {before: after for before, after in pairs if before not in new and after not in old}
+
+
+@dataclass(frozen=True)
+class _ClaimComparison:
+    """The comparison of old and new claims of one `check`."""
+
+    check: str
+    renamings: Mapping[str, str]
+    has_same_states: bool
+
+    def means_the_same(self, old: Fingerprinted, new: Fingerprinted) -> bool:
+        if old.digest != new.digest or len(old.variables) != len(new.variables):
+            return False
+        pairs = zip(old.variables, new.variables, strict=True)
+        return all(after == self.renamings.get(before, before) for before, after in pairs)
+
+    def compare(self, old: SuiteClaim, new: SuiteClaim) -> Iterator[LostClaim]:
+        name = old.subject.name
+        if old.evidence is Evidence.VIOLATED:
+            return
+        if new.evidence is not old.evidence:
+            yield LostClaim(self.check, "weaker", name, f"was {old.evidence}, and is now {new.evidence}")
+            return
+        if narrowings := list(_narrowings(old.scope, new.scope)):
+            yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
+        for assumption in self._added_assumptions(old.scope, new.scope):
+            yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}")
+
+    def _added_assumptions(self, old: ClaimScope, new: ClaimScope) -> Iterator[str]:
+        yield from (condition for condition in new.conditions if condition not in old.conditions)
+        yield from (phrase for phrase in new.assumptions if phrase not in old.assumptions)
+        if kinds := [kind for kind in new.possible_failures if kind not in old.possible_failures]:
+            yield f"that no step fails ({', '.join(kinds)})"
+        recorded = (*old.fairness, *old.bounds)
+        for assumption in (*new.fairness, *(() if self.has_same_states else new.bounds)):
+            if not any(self.means_the_same(before, assumption) for before in recorded):
+                is_edited = any(before.name == assumption.name for before in recorded)
+                yield f"a changed version of {assumption.name}" if is_edited else assumption.name
+
+
+def _narrowings(old: ClaimScope, new: ClaimScope) -> Iterator[str]:
+    """Describe each parameter of which `new` lacks a value that `old` covers. Faults are part of a check's name."""
+    ranges = {free.name: free for free in new.free}
+
+    def current(name: str) -> str:
+        return f"{name}={new.fixed[name]}" if name in new.fixed else str(ranges.get(name, f"a constant {name}"))
+
+    for name, value in old.fixed.items():
+        if new.fixed.get(name) != value and not (name in ranges and isinstance(value, int) and value in ranges[name]):
+            yield f"{current(name)} instead of {name}={value}"
+    for free in old.free:
+        if free.name not in ranges or not _includes(ranges[free.name], free):
+            yield f"{current(free.name)} instead of {free}"
+
+
+def _includes(outer: ParameterRange, inner: ParameterRange) -> bool:
+    covers_minimum = outer.minimum is None or (inner.minimum is not None and outer.minimum <= inner.minimum)
+    covers_maximum = outer.maximum is None or (inner.maximum is not None and inner.maximum <= outer.maximum)
+    return covers_minimum and covers_maximum

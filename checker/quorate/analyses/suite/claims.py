@@ -1,0 +1,126 @@
+"""Claims: what a check has established about a property, with the whole scope of that statement."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Any, Literal, TypeAlias
+
+from quorate.data.proof_scope import ParameterRange, ProofScope
+
+ParameterValue: TypeAlias = int | bool | str
+ASSERTION = "assertion"
+"""The kind of a claim about an `assert` in a step."""
+
+
+class Evidence(StrEnum):
+    """The way in which a check decided a property, or the reason why it did not."""
+
+    PROVED = "proved"
+    SEARCHED = "searched"
+    SAMPLED = "sampled"
+    VIOLATED = "violated"
+    ALLOWED = "allowed"
+    FORBIDDEN = "forbidden"
+    REPLAYED = "replayed"
+    INCONCLUSIVE = "inconclusive"
+    VACUOUS = "vacuous"
+
+    @property
+    def is_decided(self) -> bool:
+        return self not in (Evidence.INCONCLUSIVE, Evidence.VACUOUS)
+
+    @property
+    def is_passing(self) -> bool:
+        return self in (Evidence.PROVED, Evidence.SEARCHED, Evidence.SAMPLED)
+
+
+@dataclass(frozen=True)
+class Fingerprinted:
+    """A property or an assumption. `digest` covers its meaning, apart from the names of its state `variables`."""
+
+    name: str
+    digest: str
+    variables: tuple[str, ...] = ()
+
+    @classmethod
+    def of_text(cls, name: str, meaning: object = None) -> Fingerprinted:
+        """Return the fingerprint of something that `meaning`, or else its name, describes completely."""
+        return cls(name, hashlib.sha256(ascii(name if meaning is None else meaning).encode()).hexdigest()[:16])
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClaimScope:
+    """The instances and executions that a claim covers."""
+
+    fixed: Mapping[str, ParameterValue] = field(default_factory=dict)
+    """The value of every parameter that is not free, including node counts and fault budgets."""
+    free: tuple[ParameterRange, ...] = ()
+    conditions: tuple[str, ...] = ()
+    """The relations between the free parameters."""
+    faults: str = ""
+    bounds: tuple[Fingerprinted, ...] = ()
+    """The `within` conditions and constraints that may have pruned executions."""
+    fairness: tuple[Fingerprinted, ...] = ()
+    possible_failures: tuple[str, ...] = ()
+    """The kinds of step failure that a proof assumes not to happen."""
+    assumptions: tuple[str, ...] = ()
+    """The assumptions that the suite states in words."""
+
+    @property
+    def integers(self) -> ProofScope:
+        """The part that concerns integer parameters."""
+        fixed = tuple((name, value) for name, value in self.fixed.items() if type(value) is int)
+        return ProofScope(self.free, fixed, self.conditions)
+
+    def to_data(self, describe: Callable[[Fingerprinted], str]) -> dict[str, Any]:
+        """Convert the scope to JSON data, with each bound and fairness assumption as `describe` names it."""
+        return {
+            "fixed": dict(self.fixed),
+            "free": {free.name: _limits(free) for free in self.free},
+            "conditions": list(self.conditions),
+            "faults": self.faults,
+            "bounds": sorted(map(describe, self.bounds)),
+            "fairness": sorted(map(describe, self.fairness)),
+            "possible_failures": list(self.possible_failures),
+            "assumptions": list(self.assumptions),
+        }
+
+
+def _limits(free: ParameterRange) -> dict[str, int]:
+    return {key: value for key, value in (("minimum", free.minimum), ("maximum", free.maximum)) if value is not None}
+
+
+@dataclass(frozen=True)
+class SuiteClaim:
+    """The `evidence` on one `subject` of a model: a property, an assertion, a scenario or a saved trace.
+
+    A baseline stores neither the subject's `kind` nor whether it `can_fail`.
+    """
+
+    model: str
+    subject: Fingerprinted
+    evidence: Evidence
+    scope: ClaimScope
+    kind: str = field(default="", compare=False)
+    can_fail: bool = field(default=True, compare=False)
+
+    @property
+    def property_name(self) -> str:
+        """The subject's name, without the arguments of an instance such as `served(c1)`."""
+        return self.subject.name.partition("(")[0]
+
+
+@dataclass(frozen=True)
+class LostClaim:
+    """A way in which a `check` claims less than its baseline. `change` describes it, after the `subject`."""
+
+    check: str
+    kind: Literal["check removed", "removed", "redefined", "weaker", "narrower", "assumption"]
+    subject: str
+    change: str
+
+    def __str__(self) -> str:
+        return f"{self.subject} {self.change}"

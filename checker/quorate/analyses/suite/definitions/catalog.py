@@ -1,0 +1,71 @@
+"""The fingerprints of a model's properties, assertions and bounds."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Sequence
+from types import FunctionType
+
+from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.data.proof_results import ProofBound
+from quorate.language.actions import within
+
+
+def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str, Fingerprinted]:
+    """Return the fingerprint of each named property, lemma or instance of a quantified property."""
+    metadata = type(source.model)._meta
+    declared = {prop.name: prop for prop in (*metadata.model_lemmas(), *metadata.model_properties())}
+    fingerprints = {}
+    for name in names:
+        base, _, arguments = name.partition("(")
+        # A result such as `deadlock` has no declaration.
+        fingerprints[name] = source.fingerprint(name, declared.get(name) or (declared.get(base, base), arguments))
+    return fingerprints
+
+
+def assertion_fingerprints(source: ModelSource) -> list[Fingerprinted]:
+    """Return the fingerprint of each `assert` that an action may reach."""
+    return [
+        source.fingerprint(
+            f"the assertion {_assertion_text(statement)} in {function.__name__}", CodeSlice(function, (statement,))
+        )
+        for function, statement in source.step_statements
+        if isinstance(statement, ast.Assert)
+    ]
+
+
+def bound_fingerprints(
+    source: ModelSource, restricting: Sequence[ProofBound] | None = None
+) -> tuple[Fingerprinted, ...]:
+    """Return the fingerprints of a model's bounds: all, or those that are `restricting` a proof."""
+    metadata = source.model._meta
+    lines = {bound.span.line for bound in restricting or () if bound.span is not None}
+    conditions = {bound.condition for bound in restricting or ()}
+    bounds = []
+    for function, statement in source.step_statements:
+        is_used = restricting is None or any(
+            statement.lineno <= line <= (statement.end_lineno or line) for line in lines
+        )
+        if is_used and _is_bound(source, function, statement):
+            name = f"the bound {ast.unparse(statement)} in {function.__name__}"
+            bounds.append(source.fingerprint(name, (function.__name__, CodeSlice(function, (statement,)))))
+    for constraint in metadata.constraints():
+        if restricting is None or constraint.name in conditions:
+            bounds.append(source.fingerprint(f"the constraint {constraint.name}", constraint))
+    late = metadata.late_bound
+    if late is not None and (restricting is None or late.span.line in lines):
+        limit = source.member(late.network)[0].late
+        bounds.append(source.fingerprint(f"the bound late={limit}", ("late", limit)))
+    # Some bounds, such as those of timers, exist only in compiled form.
+    return tuple(bounds) or (Fingerprinted.of_text("a bound"),)
+
+
+def _is_bound(source: ModelSource, function: FunctionType, statement: ast.stmt) -> bool:
+    if not isinstance(statement, ast.Expr) or not isinstance(statement.value, ast.Call):
+        return False
+    return within in source.calls.callees(statement.value.func, function)
+
+
+def _assertion_text(statement: ast.Assert) -> str:
+    return ast.unparse(statement.msg) if isinstance(statement.msg, ast.Constant) else f"`{ast.unparse(statement.test)}`"

@@ -1,0 +1,301 @@
+"""The fingerprint of a part of a model, with every helper, constant and type that it depends on.
+
+`compiler.fingerprint` cannot serve here: it evaluates parameters and keeps all names, and stored searches fix its form.
+"""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import enum
+import functools
+import itertools
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from types import BuiltinFunctionType, EllipsisType, FunctionType, MethodType
+from typing import Any
+
+from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.definitions.slices import slice_function
+from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
+from quorate.compiler.fingerprint import canonical_type
+from quorate.data.errors import join_names
+from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.call_graph import CallGraph, function_tree, method_function
+from quorate.language.declarations import Declaration, Record
+from quorate.language.history.effects import history_variables, written_variable
+from quorate.language.linearizability import Linearizability
+from quorate.language.loading.importer import is_user_file
+from quorate.language.model import Model, user_classes
+from quorate.language.params import BinaryExpression, Param
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Formula
+from quorate.language.refinement import Refinement
+from quorate.language.source.parse_cache import parse_file
+from quorate.language.transform.generated_functions import generated_tree
+from quorate.language.types import Compound, NodeValue, Type
+
+DECLARATION_FIELDS = (
+    *("lo", "hi", "members", "n", "of", "fields", "options", "key_type", "value_type", "element", "max_len"),
+    *("messages", "order", "form", "loss", "capacity", "late", "slots", "plus", "offset", "init", "durable"),
+)
+"""The attributes that give a declaration its meaning. Baselines depend on this list."""
+
+
+@dataclass(frozen=True)
+class CodeSlice:
+    """Some `statements` of a function."""
+
+    function: FunctionType
+    statements: tuple[ast.stmt, ...]
+
+
+class ModelSource:
+    """The source of a model instance, with each function and slice analyzed once."""
+
+    def __init__(self, model: Model) -> None:
+        self.model = model
+        self.classes = user_classes(type(model))
+        declared = model._declarations(Declaration)
+        self.variables = [name for name, declaration in declared.items() if declaration.is_variable]
+        self.calls = CallGraph(type(model), is_conservative=True)
+        self.history = history_variables(type(model))
+        self.type_names = set(declared)
+        self.field_names = {
+            name for record in declared.values() if isinstance(record, Record) for name in record.fields
+        }
+        self._syntax: dict[FunctionType | CodeSlice, CanonicalSyntax] = {}
+        self.tree = functools.cache(_find_tree)
+
+    def fingerprint(self, name: str, value: Any) -> Fingerprinted:
+        """Return the fingerprint of functions, slices, declarations and constants, which may be nested in tuples."""
+        description = _Description(self)
+        lines = description.lines(value)
+        return replace(Fingerprinted.of_text(name, lines), variables=tuple(description.variables))
+
+    @functools.cached_property
+    def step_statements(self) -> list[tuple[FunctionType, ast.stmt]]:
+        """The statements of the actions and of their helpers."""
+        description = _Description(self, follows_history=False)
+        description.lines([action.body for action in self.model._meta.actions])
+        trees = [(code, self.tree(code)) for code in description.code if isinstance(code, FunctionType)]
+        return [(code, node) for code, tree in trees if tree for node in ast.walk(tree) if isinstance(node, ast.stmt)]
+
+    def fairness(self) -> tuple[Fingerprinted, ...]:
+        """Return the fairness assumptions. Strong fairness is listed with the weak fairness that it implies."""
+        groups: dict[str, list[Action]] = {}
+        for action in sorted(self.model._meta.actions, key=lambda action: action.name):
+            if action.fair is not None:
+                groups.setdefault(action.fair_as or action.name, []).append(action)
+        assumptions = []
+        for name, actions in groups.items():
+            steps = [
+                (action.name, [argument in action.fair_per for argument in action.arg_names], action.fair_filter)
+                for action in actions
+            ]
+            per = f" for each {join_names(actions[0].fair_per)}" if actions[0].fair_per else ""
+            for strength in dict.fromkeys(("weak", actions[0].fair)):
+                assumptions.append(self.fingerprint(f"{strength} fairness of {name}{per}", (strength, steps)))
+        return tuple(assumptions)
+
+    def syntax(self, code: FunctionType | CodeSlice) -> CanonicalSyntax:
+        if code not in self._syntax:
+            function = code.function if isinstance(code, CodeSlice) else code
+            tree = self.tree(function)
+            assert tree is not None
+            if isinstance(code, CodeSlice):
+                tree = slice_function(tree, code.statements)
+            self._syntax[code] = CanonicalSyntax(function, tree, self.variables)
+        return self._syntax[code]
+
+    def member(self, name: str, *, may_be_method: bool = True) -> list[Any]:
+        """Return the model's definition of an attribute, followed by the inherited ones that `super()` may reach."""
+        definitions = [vars(cls)[name] for cls in self.classes if name in vars(cls)]
+        if not definitions or method_function(definitions[0]) is None:
+            return definitions[:1]
+        # In `promise.vote`, the field has nothing to do with a method `vote`.
+        is_field = name in self.field_names and not may_be_method and not isinstance(definitions[0], property)
+        return [] if is_field else definitions
+
+    def updates_of(self, variable: str) -> list[CodeSlice]:
+        """Return the statements that write a variable, ordered by the names of their functions."""
+        writes: dict[FunctionType, list[ast.stmt]] = {}
+        for function, statement in self.step_statements:
+            is_simple = not isinstance(statement, ast.FunctionDef | ast.If | ast.For | ast.While | ast.Match)
+            if is_simple and variable in map(written_variable, ast.walk(statement)):
+                writes.setdefault(function, []).append(statement)
+        return [CodeSlice(function, tuple(writes[function])) for function in sorted(writes, key=lambda f: f.__name__)]
+
+
+class _Description:
+    """The text that one fingerprint hashes. Code, objects and state variables are numbered in order of discovery."""
+
+    def __init__(self, source: ModelSource, *, follows_history: bool = True) -> None:
+        self.source = source
+        self.follows_history = follows_history
+        self.code: list[FunctionType | CodeSlice] = []
+        self.variables: list[str] = []
+        self.objects: list[Any] = []
+        self.attributes: dict[str, None] = {}
+        self.keywords: set[str] = set()
+
+    def lines(self, value: Any) -> list[str]:
+        lines = [self._describe(value)]
+        described_code = 0
+        described_attributes: set[tuple[int, str]] = set()
+        while True:
+            for code in itertools.islice(self.code, described_code, None):  # the list grows
+                lines += self._describe_code(self.source.syntax(code))
+            described_code = len(self.code)
+            # Code can reach into a module, a class or another object only by the attribute names in its source.
+            pairs = itertools.product(range(len(self.objects)), self.attributes)
+            pending = [pair for pair in pairs if pair not in described_attributes]
+            if not pending:
+                return [*lines, *self._describe_keywords()]
+            described_attributes.update(pending)
+            for number, name in pending:
+                if _has_own_attribute(self.objects[number], name):
+                    lines.append(f"{number}.{name} = {self._describe(getattr(self.objects[number], name))}")
+
+    def _describe_code(self, syntax: CanonicalSyntax) -> list[str]:
+        self.attributes |= syntax.attributes
+        self.keywords |= {name for callee, name in syntax.keywords if callee not in self.source.type_names}
+        lines = [syntax.text, self._describe(syntax.values), *map(self._describe_variable, syntax.variables)]
+        for name, may_be_method in syntax.members.items():
+            if name in self.source.history:
+                lines.append(self._describe_variable(name))
+            elif name not in self.source.variables:
+                lines += [
+                    f"{name} = {self._describe(item)}" for item in self.source.member(name, may_be_method=may_be_method)
+                ]
+        return lines
+
+    def _describe_keywords(self) -> Iterator[str]:
+        """Yield the position of each parameter that a call may pass by name."""
+        for number, code in enumerate(self.code):
+            for position, name in enumerate(self.source.syntax(code).parameters):
+                if name in self.keywords:
+                    yield f"#{number} takes {name} at {position}"
+
+    def _describe_variable(self, name: str) -> str:
+        if name in self.variables:
+            return f"${self.variables.index(name)}"
+        self.variables.append(name)
+        if name not in self.source.history or not self.follows_history:
+            return "$"
+        # A history variable is part of the property, and no search would notice a change in its updates.
+        return "$" + self._describe((self.source.member(name)[0].init, self.source.updates_of(name)))
+
+    def _describe(self, value: Any) -> str:
+        match value:
+            case enum.Enum():
+                return f"{self._describe_object(value)} {value.name}" + (
+                    f"={value.value!r}" if isinstance(value, int | str) else ""
+                )
+            case None | int() | float() | str() | bytes() | range() | Fraction() | EllipsisType():
+                return ascii(value)
+            case enum.EnumMeta():
+                return f"enum{self._describe(dict(value.__members__))}"
+            case tuple() | list():
+                return f"{getattr(value, '_fields', '')}({', '.join(map(self._describe, value))})"
+            case Mapping():
+                return f"map{self._describe(list(value.items()))}"
+            case set() | frozenset():
+                return f"set{self._describe(sorted(value, key=repr))}"
+            case FunctionType() | CodeSlice():
+                return self._describe_function(value)
+            case staticmethod() | classmethod():
+                return self._describe(value.__func__)
+            case MethodType():
+                return self._describe((value.__self__, value.__func__))
+            case property():
+                return self._describe(value.fget)
+            case functools.partial():
+                return self._describe((value.func, value.args, value.keywords))
+            case BuiltinFunctionType():
+                return value.__name__
+        return self._describe_model_part(value)
+
+    def _describe_model_part(self, value: Any) -> str:
+        match value:
+            case Param():
+                # Its value belongs to the claim's scope.
+                return f"parameter {value}"
+            case BinaryExpression():
+                return value.function.__name__ + self._describe((value.left, value.right))
+            case Declaration():
+                fields = {name: vars(value)[name] for name in DECLARATION_FIELDS if name in vars(value)}
+                return type(value).__name__ + self._describe(fields)
+            case ActionDeclaration():
+                return self._describe((value.body, value.message, dict(value.arguments), dict(value.contents)))
+            case Property():
+                return self._describe_property(value)
+            case Formula():
+                return self._describe((value.operator, value.parts))
+            case Type():
+                return canonical_type(value)
+            case NodeValue() | Compound():
+                return repr(value)
+        if dataclasses.is_dataclass(value) and not isinstance(value, type):
+            return self._describe_object(value) + self._describe(
+                [getattr(value, part.name) for part in dataclasses.fields(value)]
+            )
+        return self._describe_object(value)
+
+    def _describe_property(self, prop: Property) -> str:
+        # Quantified arguments are passed by name, so each predicate is described with their positions.
+        names = [name for name, _ in prop.each]
+        positions = [
+            [atom.__code__.co_varnames.index(name) if name in atom.__code__.co_varnames else None for name in names]
+            for atom in prop.conditions
+        ]
+        parts = [prop.kind, prop.predicate, prop.formula, [kind for _, kind in prop.each], positions]
+        if isinstance(prop, Linearizability):
+            parts += [prop.sequential, self.source.member("_apply")]
+        if isinstance(prop, Refinement):
+            abstract = prop.abstract_model(self.source.model)
+            members = [abstract._declarations(kind) for kind in (Declaration, ActionDeclaration)]
+            steps = ModelSource(abstract).fingerprint("", (members, abstract._meta.constraints()))
+            parts += [steps.digest, steps.variables, abstract._meta.parameter_values, ModelSource(abstract).fairness()]
+        return self._describe(parts)
+
+    def _describe_function(self, code: FunctionType | CodeSlice) -> str:
+        if isinstance(code, FunctionType) and (_is_library_code(code) or self.source.tree(code) is None):
+            return code.__name__
+        if code not in self.code:
+            self.code.append(code)
+        return f"#{self.code.index(code)}"
+
+    def _describe_object(self, value: Any) -> str:
+        if not any(value is known for known in self.objects):
+            self.objects.append(value)
+        return f"object {next(number for number, known in enumerate(self.objects) if value is known)}"
+
+
+def _has_own_attribute(owner: Any, name: str) -> bool:
+    # Enum members expose their siblings as attributes only in some Python versions.
+    is_sibling = isinstance(owner, enum.Enum) and name in type(owner).__members__
+    return not is_sibling and hasattr(owner, name)
+
+
+def _is_library_code(function: FunctionType) -> bool:
+    """Return True for a function of Quorate or of the standard library, which its name identifies."""
+    package = (function.__module__ or "").partition(".")[0]
+    is_standard = package in sys.stdlib_module_names and not is_user_file(function.__code__.co_filename)
+    return generated_tree(function) is None and (package == "quorate" or is_standard)
+
+
+def _find_tree(function: FunctionType) -> ast.FunctionDef | None:
+    """Return a function's syntax tree. A lambda gets one that returns all the lambdas that start on its line."""
+    if (tree := function_tree(function)) is not None or function.__name__ != "<lambda>":
+        return tree
+    code = function.__code__
+    nodes = ast.walk(parse_file(code.co_filename).tree)
+    lambdas = [
+        ast.unparse(node) for node in nodes if isinstance(node, ast.Lambda) and node.lineno == code.co_firstlineno
+    ]
+    [definition] = ast.parse(f"def lambdas(): return [{', '.join(lambdas)}]").body
+    assert isinstance(definition, ast.FunctionDef)
+    return definition

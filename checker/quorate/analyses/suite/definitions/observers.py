@@ -1,0 +1,115 @@
+"""A syntactic proof that a subclass only observes its base, so that both take the same steps at every size.
+
+An observer may add properties, assertions and variables of its own. Its overrides call the inherited method once, with
+the same arguments. Anything that this analysis does not recognize counts as a change.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from types import FunctionType
+from typing import Any
+
+from quorate.compiler.source import assigned_names
+from quorate.language.actions import ActionDeclaration, require, within
+from quorate.language.call_graph import CallGraph, function_tree, method_function
+from quorate.language.declarations import Declaration
+from quorate.language.enabled import MUTATING_METHODS
+from quorate.language.history.effects import written_variable
+from quorate.language.model import Model, user_classes
+from quorate.language.networks import Network
+from quorate.language.properties.base import Property
+
+METADATA = ("properties", "lemmas", "expected", "idea")
+
+
+def only_observes(model: type[Model], base: type[Model]) -> bool:
+    """Return True if every execution of `model`, without its added variables, is one of `base`, and conversely."""
+    inherited = user_classes(base)
+    added = [cls for cls in user_classes(model) if cls not in inherited]
+    if user_classes(model) != (*added, *inherited):
+        return False
+    analysis = _ObserverAnalysis(model, base)
+    return all(analysis.is_harmless(name, member) for cls in added for name, member in vars(cls).items())
+
+
+class _ObserverAnalysis:
+    """The test of each member that a subclass adds."""
+
+    def __init__(self, model: type[Model], base: type[Model]) -> None:
+        self.model = model
+        self.base = base
+        self.calls = CallGraph(model, is_conservative=True)
+        self.own_variables = {name for name in model._declarations(Declaration) if not hasattr(base, name)}
+
+    def is_harmless(self, name: str, member: Any) -> bool:
+        if (
+            name in METADATA
+            or name.startswith("__")
+            or name in ("_has_history", "_keeps_history", "_class_with_history")
+        ):
+            return not isinstance(member, FunctionType)
+        if not hasattr(self.base, name):
+            is_constraint = isinstance(member, Property) and member.kind == "constraint"
+            return not (is_constraint or name == "fairness" or isinstance(member, ActionDeclaration | Network))
+        if isinstance(member, FunctionType):
+            return self._wraps_inherited(name, member)
+        return member is inspect.getattr_static(self.base, name)
+
+    def _wraps_inherited(self, name: str, function: FunctionType) -> bool:
+        tree = function_tree(function)
+        inherited = method_function(inspect.getattr_static(self.base, name))
+        if (
+            tree is None
+            or inherited is None
+            or tree.decorator_list
+            or inspect.signature(function) != inspect.signature(inherited)
+        ):
+            return False
+        parameters = [parameter.arg for parameter in tree.args.args]
+        call = f"super().{name}({', '.join(parameters[1:])})"
+        others = [statement for statement in tree.body if ast.unparse(statement) != call]
+        nodes = [node for statement in others for node in ast.walk(statement)]
+        return (
+            len(others) == len(tree.body) - 1
+            and not tree.args.kwonlyargs
+            and not _may_return_value(inherited)
+            and not any(isinstance(node, ast.Return) for node in nodes)
+            and set(parameters).isdisjoint(assigned_names(nodes))
+            and all(self._only_reads(statement, (function,)) for statement in others)
+        )
+
+    def _only_reads(self, node: ast.AST, stack: tuple[FunctionType, ...]) -> bool:
+        """Return True if code in the last function of `stack` has no guard, and writes only added variables."""
+        children = list(ast.iter_child_nodes(node))
+        match node:
+            case ast.If(ast.UnaryOp(ast.Not(), ast.Attribute(ast.Name("self"), flag)), _, orelse) if (
+                getattr(self.model, flag, None) is True
+            ):
+                children = [*orelse]
+            case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
+                if written_variable(node) not in self.own_variables:
+                    return False
+            case ast.Expr(ast.Call(callee)) if not self.calls.callees(callee, stack[-1]):
+                # A call whose result is unused must have an effect.
+                if written_variable(node) not in self.own_variables:
+                    return False
+            case ast.Call(ast.Attribute(_, method)) if method in MUTATING_METHODS:
+                if written_variable(ast.Expr(node)) not in self.own_variables:
+                    return False
+            case ast.Name() | ast.Attribute():
+                if not all(self._is_pure(callee, stack) for callee in self.calls.callees(node, stack[-1])):
+                    return False
+        return all(self._only_reads(child, stack) for child in children)
+
+    def _is_pure(self, function: FunctionType, stack: tuple[FunctionType, ...]) -> bool:
+        tree = function_tree(function)
+        if function in (require, within, *stack) or tree is None:
+            return False
+        return all(self._only_reads(statement, (*stack, function)) for statement in tree.body)
+
+
+def _may_return_value(function: FunctionType) -> bool:
+    tree = function_tree(function)
+    return tree is None or any(isinstance(node, ast.Return) and node.value is not None for node in ast.walk(tree))

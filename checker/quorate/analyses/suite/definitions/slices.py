@@ -1,0 +1,53 @@
+"""The part of a function that determines what some of its statements do."""
+
+from __future__ import annotations
+
+import ast
+import copy
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from quorate.compiler.source import assigned_names
+from quorate.language.enabled import MUTATING_METHODS
+
+BLOCKS = ("body", "orelse", "cases")
+
+
+def slice_function(tree: ast.FunctionDef, targets: Collection[ast.stmt]) -> ast.FunctionDef:
+    """Keep only the `targets`, the branches, loops and jumps that lead to them, and the locals that all these read."""
+    statements = [node for node in ast.walk(tree) if isinstance(node, ast.stmt) and node is not tree]
+    last_line = max(target.lineno for target in targets)
+    jumps = [node for node in statements if isinstance(node, ast.Return | ast.Break | ast.Continue)]
+    kept = {*targets, *(jump for jump in jumps if jump.lineno < last_line)}
+    while True:
+        sliced: ast.FunctionDef = _prune(tree, kept)
+        read = {node.id for part in sliced.body for node in ast.walk(part) if isinstance(node, ast.Name)}
+        needed = {statement for statement in statements if read.intersection(_written_locals(statement))}
+        if needed <= kept:
+            return sliced
+        kept |= needed
+
+
+def _prune(node: Any, kept: Collection[ast.AST]) -> Any:
+    """Copy the parts of a statement that contain a statement of `kept`. Return None if there are none."""
+    if not any(part in kept for part in ast.walk(node)) and not isinstance(node, ast.match_case):
+        return None
+    pruned = copy.copy(node)
+    for name in BLOCKS:
+        if hasattr(node, name):
+            setattr(pruned, name, list(filter(None, (_prune(child, kept) for child in getattr(node, name)))))
+    return pruned
+
+
+def _written_locals(statement: ast.stmt) -> Iterator[str]:
+    """Yield the locals that a statement assigns or modifies, not counting its nested statements."""
+    parts = [child for child in ast.iter_child_nodes(statement) if isinstance(child, ast.expr)]
+    nodes = [node for part in parts for node in ast.walk(part)]
+    inner = {name for node in nodes if isinstance(node, ast.comprehension) for name in ast.walk(node.target)}
+    yield from assigned_names(node for node in nodes if node not in inner)
+    for node in nodes:
+        match node:
+            case ast.Subscript(ast.Name(name), _, ast.Store()):
+                yield name
+            case ast.Call(ast.Attribute(ast.Name(name), method)) if method in MUTATING_METHODS and name != "self":
+                yield name

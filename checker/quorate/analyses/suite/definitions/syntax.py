@@ -1,0 +1,116 @@
+"""The canonical form of a function's source, without comments, formatting and the names of variables."""
+
+from __future__ import annotations
+
+import ast
+from collections import ChainMap
+from collections.abc import Collection, Iterable, Mapping
+from types import FunctionType
+from typing import Any
+
+from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
+
+IGNORED_FIELDS = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}
+HIGHER_ORDER = ("enabled", "filter", "map")
+"""The functions whose first argument is a function."""
+
+
+class CanonicalSyntax:
+    """The `text` of a function or a slice of it, in which locals are numbered and other names are placeholders.
+
+    `values` has the value of each global, and `variables` the name of each state variable, in order of occurrence.
+    """
+
+    def __init__(self, function: FunctionType, tree: ast.FunctionDef, state: Collection[str]) -> None:
+        self.values: list[Any] = [function.__defaults__, list((function.__kwdefaults__ or {}).values())]
+        self.variables: list[str] = []
+        self.attributes: dict[str, None] = {}
+        """The names of all other attributes."""
+        self.members: dict[str, bool] = {}
+        """The attributes that may belong to the model, each with True if it may be used as a method."""
+        self.keywords: list[tuple[str, str]] = []
+        """The callee and the name of each keyword argument."""
+        self.parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
+        self._state = state
+        self._globals = ChainMap(_closure_values(function), function.__globals__)
+        self._callables = _callable_nodes(tree)
+        self._numbers: dict[object, int] = {}
+        local_names = (*self.parameters, *SourceFunction(function, tree, "").local_names)
+        self.text = self._dump([tree.args, tree.body], dict.fromkeys(local_names, tree))
+
+    def _dump(self, node: Any, binders: Mapping[str, ast.AST]) -> str:
+        """Serialize a node. `binders` maps each local to the function, lambda or comprehension that binds it."""
+        match node:
+            case list():
+                return f"[{', '.join(filter(None, (self._dump(item, binders) for item in node)))}]"
+            case ast.Expr(value=ast.Constant()) | ast.Pass():
+                return ""
+            case ast.Assert(test):
+                return f"Assert({self._dump(test, binders)})"
+            case ast.AnnAssign(target, _, ast.expr() as value):
+                return self._dump(ast.Assign([target], value), binders)
+            case ast.Name(name) | ast.arg(name):
+                return self._dump_name(name, binders)
+            case ast.MatchAs(pattern, str(name)):
+                return f"MatchAs({self._dump(pattern, binders)}, {self._dump_name(name, binders)})"
+            case ast.Attribute():
+                return self._dump_attribute(node, binders)
+            case ast.Lambda(arguments):
+                names = [part.arg for part in ast.walk(arguments) if isinstance(part, ast.arg)]
+                return self._dump_scope(node, names, [*arguments.defaults, *arguments.kw_defaults], binders)
+            case ast.Call(callee, _, keywords):
+                self.keywords += [(_last_name(callee), keyword.arg or "") for keyword in keywords]
+        if isinstance(node, COMPREHENSIONS):
+            targets = assigned_names(part for loop in node.generators for part in ast.walk(loop.target))
+            return self._dump_scope(node, targets, node.generators[0].iter, binders)
+        return self._dump_fields(node, binders) if isinstance(node, ast.AST) else ascii(node)
+
+    def _dump_scope(self, node: ast.AST, names: Iterable[str], outside: Any, binders: Mapping[str, ast.AST]) -> str:
+        """Serialize a node that binds `names`. Python evaluates its part `outside` in the enclosing scope."""
+        return self._dump(outside, binders) + self._dump_fields(node, {**binders, **dict.fromkeys(names, node)})
+
+    def _dump_fields(self, node: ast.AST, binders: Mapping[str, ast.AST]) -> str:
+        # Empty fields are omitted, because new Python versions add some.
+        fields = [(name, value) for name, value in ast.iter_fields(node) if value is not None and value != []]
+        parts = (f"{name}={self._dump(value, binders)}" for name, value in fields if name not in IGNORED_FIELDS)
+        return f"{type(node).__name__}({', '.join(parts)})"
+
+    def _dump_name(self, name: str, binders: Mapping[str, ast.AST]) -> str:
+        if name in binders:
+            return f"%{self._numbers.setdefault((binders[name], name), len(self._numbers))}"
+        if name in self._globals:
+            self.values.append(self._globals[name])
+            return "@"
+        return name
+
+    def _dump_attribute(self, node: ast.Attribute, binders: Mapping[str, ast.AST]) -> str:
+        owner = self._dump(node.value, binders)
+        owner_name = node.value.id if isinstance(node.value, ast.Name) else None
+        self.attributes[node.attr] = None
+        if node.attr in self._state and owner_name in self.parameters:
+            self.variables.append(node.attr)
+            return f"{owner}.$"
+        if owner != "@" and not isinstance(node.value, ast.Attribute):
+            is_method = node in self._callables or owner_name in self.parameters[:1]
+            self.members[node.attr] = self.members.get(node.attr, False) or is_method
+        return f"{owner}.{node.attr}"
+
+
+def _closure_values(function: FunctionType) -> dict[str, Any]:
+    cells = zip(function.__code__.co_freevars, function.__closure__ or (), strict=True)
+    return {name: cell.cell_contents for name, cell in cells}
+
+
+def _callable_nodes(tree: ast.AST) -> set[ast.AST]:
+    """Return the expressions that are called, or passed to a function that calls them."""
+    nodes: set[ast.AST] = set()
+    for call in (node for node in ast.walk(tree) if isinstance(node, ast.Call)):
+        nodes.add(call.func)
+        nodes.update(keyword.value for keyword in call.keywords if keyword.arg == "key")
+        if _last_name(call.func) in HIGHER_ORDER:
+            nodes.update(call.args[:1])
+    return nodes
+
+
+def _last_name(callee: ast.expr) -> str:
+    return callee.attr if isinstance(callee, ast.Attribute) else getattr(callee, "id", "")

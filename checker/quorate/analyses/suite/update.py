@@ -1,0 +1,69 @@
+"""The update of a baseline after a verified run, which loses no record of another check or of a concurrent run."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+
+from quorate.analyses.suite.baseline import REGENERATE_HINT, Baseline, CheckRecord, format_baseline, read_baseline
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.result import BaselineUpdate
+from quorate.data.errors import UsageError
+from quorate.host.user_files import FileChangedError, require_writable, write_user_file
+
+
+def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
+    """Read a baseline, of which a run will replace the `selected` records.
+
+    Raises UsageError if it cannot be written, or if another record is damaged or has a merge conflict.
+    """
+    if suite.protocol is not None:
+        hint = f"run `quorate new mine --like {suite.protocol}` for a copy with a baseline"
+        raise UsageError(f"the shipped suite {suite.protocol} has no baseline to update", hint=hint)
+    require_writable(suite.lock.parent, "--update in")
+    omitted = [check for check in suite.checks if check.name not in selected]
+    try:
+        baseline = read_baseline(suite.lock, allows_conflicts=True)
+    except UsageError:
+        if omitted:
+            raise
+        return Baseline()
+    for check in omitted:
+        if check.name in baseline.conflicts:
+            message = f"{suite.lock} has a merge conflict in the record of {check.label}, which this run omits"
+            raise UsageError(message, hint=REGENERATE_HINT)
+    return baseline
+
+
+def update_baseline(suite: Suite, outcomes: Sequence[CheckOutcome], removed: Collection[str]) -> BaselineUpdate:
+    """Record the `outcomes` of a suite, and delete the records of the `removed` checks."""
+    fresh = {outcome.check.name: _record(outcome) for outcome in outcomes}
+    try:
+        while (count := _try_update(suite, fresh, removed)) is None:
+            pass
+    except OSError as error:
+        return BaselineUpdate(suite.lock, error=UsageError(f"{suite.lock} cannot be written: {error.strerror}"))
+    except UsageError as error:
+        return BaselineUpdate(suite.lock, error=error)
+    return BaselineUpdate(suite.lock, count)
+
+
+def _try_update(suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collection[str]) -> int | None:
+    """Merge records into the file as it is now. Return their number, or None if another run wrote it meanwhile."""
+    path = suite.lock.resolve()
+    content = path.read_bytes() if path.exists() else None
+    kept = {name: record for name, record in read_for_update(suite, fresh).records.items() if name not in removed}
+    records = {**kept, **fresh}
+    try:
+        write_user_file(path, format_baseline(records).encode(), replaces="nothing" if content is None else content)
+    except (FileChangedError, FileExistsError):
+        if not path.is_file():
+            raise
+        return None
+    return len(records)
+
+
+def _record(outcome: CheckOutcome) -> CheckRecord:
+    claims = tuple(claim for claim in outcome.claims if claim.evidence.is_decided)
+    variables = () if outcome.model is None else outcome.model.variables
+    return CheckRecord(outcome.counts, claims, variables, outcome.check.label if outcome.check.title else "")

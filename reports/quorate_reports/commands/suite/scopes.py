@@ -1,0 +1,76 @@
+"""Wording for the configurations that claims cover.
+
+A phrase names only configurations that were checked. A Boolean or enum parameter that it omits has its default, and a
+fault that it omits was not injected.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TypeAlias
+
+from quorate.analyses.suite.claims import ParameterValue
+from quorate.analyses.suite.model_facts import ModelFacts
+from quorate.data.errors import join_names
+from quorate.data.nouns import plural_node_noun, pluralize
+
+Configuration: TypeAlias = Mapping[str, ParameterValue]
+Grid: TypeAlias = dict[str, frozenset[ParameterValue]]
+"""The configurations with every combination of these parameter values."""
+MAX_PHRASE_WIDTH = 64
+
+
+def describe_configurations(configurations: Sequence[Configuration], model: ModelFacts) -> str:
+    """Describe configurations, as in `on 2 and 3 servers with crashes=1`, or count them if that would be too long."""
+    phrase = list_configurations(configurations, model)
+    distinct = {frozenset(configuration.items()) for configuration in configurations}
+    if len(phrase) <= MAX_PHRASE_WIDTH:
+        return phrase
+    return f"in {pluralize(len(distinct), 'configuration')} {describe_sizes(configurations, model)}".rstrip()
+
+
+def list_configurations(configurations: Sequence[Configuration], model: ModelFacts) -> str:
+    """Describe exactly these configurations, at any length."""
+    names = list(dict.fromkeys(name for configuration in configurations for name in configuration))
+    # Only the budget of an injected fault can be absent.
+    grids = [{name: frozenset([configuration.get(name, 0)]) for name in names} for configuration in configurations]
+    for name in names:
+        grids = _merge_along(name, grids)
+    return ", and ".join(_describe_grid(grid, model) or ("at the defaults" if grids[1:] else "") for grid in grids)
+
+
+def describe_sizes(configurations: Sequence[Configuration], model: ModelFacts) -> str:
+    """Describe the numbers of nodes, as in `on 2 to 4 servers`, or return "" if the model has no nodes."""
+    if model.nodes is None:
+        return ""
+    return _describe_grid(
+        {model.nodes: frozenset(configuration[model.nodes] for configuration in configurations)}, model
+    )
+
+
+def _merge_along(name: str, grids: Sequence[Grid]) -> list[Grid]:
+    """Merge the grids that differ only in the parameter `name`."""
+    merged: dict[object, Grid] = {}
+    for grid in grids:
+        rest = tuple(values for other, values in grid.items() if other != name)
+        merged.setdefault(rest, dict(grid))[name] |= grid[name]
+    return list(merged.values())
+
+
+def _describe_grid(grid: Grid, model: ModelFacts) -> str:
+    nodes = ""
+    settings = []
+    for name, values in grid.items():
+        if name == model.nodes and values != {1}:
+            nodes = f"on {_format_values(values)} {plural_node_noun(name)}"
+        elif values != {model.defaults.get(name)}:
+            settings.append(f"{name}={_format_values(values)}")
+    return f"{nodes} with {', '.join(settings)}".lstrip() if settings else nodes
+
+
+def _format_values(values: frozenset[ParameterValue]) -> str:
+    """Format values as `3`, `2 to 4` or `pull and push`."""
+    numbers = sorted(value for value in values if type(value) is int)
+    if len(numbers) > 2 and numbers[-1] - numbers[0] == len(values) - 1:
+        return f"{numbers[0]} to {numbers[-1]}"
+    return join_names([*map(str, numbers), *sorted(str(value) for value in values if type(value) is not int)])
