@@ -32,7 +32,7 @@ MARKERS ?= not full
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser coverage lock lint style types docs site playground gallery benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
 .NOTPARALLEL:
 
 help:
@@ -52,6 +52,7 @@ help:
 	@echo "make site        build the documentation into build/site"
 	@echo "make playground  build the browser playground into build/playground"
 	@echo "make gallery     draw the counterexamples of all broken variants into docs/gallery"
+	@echo "make baselines   regenerate the baselines that copies of the large suites start with"
 	@echo "make benchmark   measure the speed of the checker"
 	@echo "make wheel       build the source distribution and the wheel into dist/"
 	@echo "make clean       remove the virtual environments, build output and caches"
@@ -102,7 +103,7 @@ endif
 
 test-random: $(DEV)
 	@QUORATE_TEST_RANDOM=1 $(PYTEST) -m "hypothesis or full" --hypothesis-profile=random \
-		$(or $(TESTS),$(addprefix tests/,checker conformance reports robustness))
+		$(or $(TESTS),$(addprefix tests/,checker conformance models reports robustness))
 
 test-browser: $(DEV) playground
 	@node tests/conformance/browser.mjs $(PYODIDE) \
@@ -155,6 +156,14 @@ playground: $(RUNTIME) $(PYODIDE) $(FOR_IT)
 
 gallery: $(DEV)
 	$(BIN)/python docs/gallery/make.py
+
+baselines: $(RUNTIME)
+	@set -e; for lock in models/quorate_models/suites/*.lock; do \
+		rm -rf build/baseline; \
+		$(BIN)/quorate new build/baseline --like $$(basename $$lock .lock) >/dev/null; \
+		$(BIN)/quorate test build/baseline --update; \
+		cp build/baseline/quorate.lock $$lock; \
+	done
 
 benchmark: $(RUNTIME)
 	@$(BIN)/python benchmarks/peers.py

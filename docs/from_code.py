@@ -43,11 +43,16 @@ def _dataclasses(module: ModuleType) -> list[Any]:
 
 
 SECTIONS = {
-    "Model checking": _exports("check simulate bounded_check with_faults linearizable"),
+    "Model checking": _exports("check run_suite simulate bounded_check with_faults linearizable"),
     "Proofs": _exports("prove find_lemmas"),
     "Debugging": _exports("why explain_property rerun state_graph compare layout_report title milestone"),
     "Exceptions": _exports("QuorateError LoadError ParameterError UsageError NothingCheckedError InternalError"),
-    "Results of checks and proofs": [*_dataclasses(results), *_dataclasses(proof_results), quorate.LemmaSearch],
+    "Results of checks and proofs": [
+        *_dataclasses(results),
+        *_dataclasses(proof_results),
+        quorate.LemmaSearch,
+        quorate.SuiteResult,
+    ],
     "Verdicts": _dataclasses(verdict),
     "Traces": _dataclasses(trace),
     "Other results": [Attempt, Reason, Rerun, StateGraph, Difference, LayoutReport],

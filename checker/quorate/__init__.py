@@ -99,6 +99,8 @@ if TYPE_CHECKING:
     from quorate.analyses.prove.prove import prove as prove_invariants  # noqa: F401 - legacy name
     from quorate.analyses.show.state_graph import state_graph as state_graph
     from quorate.analyses.simulate.simulate import simulate as simulate
+    from quorate.analyses.suite.result import SuiteResult as SuiteResult
+    from quorate.analyses.suite.run import run_suite as run_suite
     from quorate.data.errors import InternalError as InternalError
     from quorate.data.errors import LoadError as LoadError
     from quorate.data.errors import NothingCheckedError as NothingCheckedError

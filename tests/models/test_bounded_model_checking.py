@@ -1,6 +1,7 @@
 """Bounded model checking with z3 finds counterexamples as short as those of breadth-first search."""
 
 import pytest
+from sample_sizes import IS_OPEN_ENDED
 
 from quorate import bounded_check, check
 from quorate.language.loading.finder import find_model
@@ -13,8 +14,11 @@ FAST = [
     "lock-server:ImpatientServer",
     "raft-election:ForgetfulVoter",
 ]
-# These take seconds to half a minute each; the last has a 26-state trace and takes minutes.
-SLOW = ["paxos:ForgetfulAcceptor", "paxos:EarliestVote", "raft-tla:DoubleVote", "raft-tla:VoteWithoutLog"]
+# These take seconds to half a minute each.
+SLOW = ["paxos:ForgetfulAcceptor", "paxos:EarliestVote", "raft-tla:DoubleVote"]
+if IS_OPEN_ENDED:
+    # z3 needs many minutes for this trace of 26 states.
+    SLOW.append("raft-tla:VoteWithoutLog")
 
 
 @pytest.mark.slow_after_first

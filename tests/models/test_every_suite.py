@@ -7,6 +7,10 @@ import sys
 import pytest
 from protocol_table import FOLDER, index_text
 
+from quorate.analyses.suite.baseline import read_baseline
+from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, property_fingerprints
+from quorate.analyses.suite.definitions.meaning import ModelSource
+from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model, find_variants, installed_model_names
@@ -28,12 +32,13 @@ def run(folder, *words):
 
 def assert_verified(result):
     assert result.returncode == Exit.HOLDS, result.stdout + result.stderr
-    assert json.loads(result.stdout)["answer"] == "verified"
+    report = json.loads(result.stdout)
+    assert (report["answer"], report["new"]) == ("verified", [])
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
 def test_suite_passes_with_its_big_checks(name, tmp_path):
-    assert_verified(run(tmp_path, "test", name, "--all", "--format", "json"))
+    assert_verified(run(tmp_path, "test", name, "--all", "--workers", "1", "--format", "json"))
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
@@ -41,7 +46,7 @@ def test_copy_has_a_baseline_and_passes(name, tmp_path):
     result = run(tmp_path, "new", "mine", "--like", name)
     assert result.returncode == Exit.HOLDS, result.stderr
     assert (tmp_path / "mine" / "quorate.lock").is_file()
-    assert_verified(run(tmp_path / "mine", "test", "--format", "json"))
+    assert_verified(run(tmp_path / "mine", "test", "--workers", "1", "--format", "json"))
 
 
 @pytest.mark.slow
@@ -68,3 +73,19 @@ def test_file_name_in_a_copy_selects_the_model_and_not_its_rules(name, tmp_path)
 def test_protocol_index_is_current():
     """`make docs` updates the table."""
     assert (FOLDER / "index.md").read_text(encoding="utf-8") == index_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["raft", "raft-full"])
+def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
+    """`make baselines` updates it. The tests of the copies also compare its counts."""
+    suite = prepare_suite(read_shipped_suite(name))
+    checks = {check.label: check for check in suite.checks if not check.is_broken_variant and not check.is_big}
+    records = {record.title: record for record in read_baseline(suite.lock).records.values()}
+    assert records.keys() == checks.keys()
+    for check in {check.model: check for check in checks.values()}.values():
+        source = ModelSource(check.load_instance())
+        recorded = {claim.subject for claim in records[check.label].claims}
+        properties = property_fingerprints(source, [subject.name for subject in recorded])
+        assert recorded
+        assert recorded <= {*properties.values(), *assertion_fingerprints(source)}

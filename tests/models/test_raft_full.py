@@ -79,11 +79,11 @@ def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
     assert "leader_append_only" not in [prop.name for prop in (*narrowed.model_lemmas(), *narrowed.model_properties())]
 
 
-# test_raft_full_proof.py runs the proofs.
+# test_raft_full_proof.py runs the proofs, and the test of a copy runs every other check of the correct model.
 SUITE = [
     pytest.param(entry, id=entry.label, marks=pytest.mark.slow if position % 8 == 0 else pytest.mark.full)
     for position, entry in enumerate(read_shipped_suite("raft-full").checks)
-    if not isinstance(entry, ProofCheck)
+    if not isinstance(entry, ProofCheck) and (position % 8 == 0 or entry.is_broken_variant)
 ]
 
 
@@ -94,10 +94,14 @@ def test_check_of_the_suite_has_its_expected_result(entry):
 
 
 @pytest.mark.full
-def test_suite_of_a_copy_passes(quorate, tmp_path, monkeypatch):
+def test_suite_of_a_copy_passes_with_the_shipped_baseline(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert quorate("new", "mine", "--like", "raft-full").code == Exit.HOLDS
-    assert quorate("test", "mine").code == Exit.HOLDS
+    shipped = (tmp_path / "mine/quorate.lock").read_text()
+    outcome = quorate("test", "mine", "--update")
+    assert outcome.code == Exit.HOLDS
+    assert (tmp_path / "mine/quorate.lock").read_text() == shipped, "run `make baselines`"
+    assert max(map(len, outcome.out.splitlines())) <= 120
 
 
 @pytest.mark.full
@@ -126,7 +130,6 @@ EDITS = {
 @pytest.mark.full
 @pytest.mark.parametrize("name", EDITS)
 def test_search_of_the_correct_model_catches_the_edit_in_a_copy(name, quorate, tmp_path, monkeypatch):
-    # `quorate new` writes these files, but then takes minutes to record a baseline.
     for path, text in protocol_files("raft-full").items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text)

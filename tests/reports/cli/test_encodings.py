@@ -13,7 +13,7 @@ from unicodedata import normalize
 
 import pytest
 
-from quorate.analyses.suite.baseline import format_baseline, read_baseline
+from quorate.analyses.suite.baseline import CheckRecord, format_baseline, read_baseline
 from quorate.analyses.suite.config import read_suite
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import Exit
@@ -42,7 +42,7 @@ def place(request, trace):
     survivors = '[[survivor]]\nmethod = "öffne"\nwas = """\nx\ny"""\nnow = ""\nwhy = "gleichgültig"\n'
     return {
         "suite": (suite, lambda path: read_suite(path).checks),
-        "baseline": (format_baseline({"größe.py": FACTS}), read_baseline),
+        "baseline": (format_baseline({"größe.py": CheckRecord(FACTS)}), read_baseline),
         "survivors": (survivors, read_survivors),
         "trace": (trace_to_json(trace), read_trace),
         "itf": (trace_to_itf_json(trace), read_trace),

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.suite import legacy_config
-from quorate.analyses.suite.claim_tables import DefinitionTable, claims_to_tables, parse_claims
+from quorate.analyses.suite.claim_tables import claims_to_tables, parse_claims
 from quorate.analyses.suite.claims import SuiteClaim
 from quorate.analyses.suite.config import parse_toml
 from quorate.analyses.suite.outcome import BaselineCounts
@@ -44,6 +44,8 @@ class Baseline:
     version: int | None = None
     """None if there is no file."""
     conflicts: tuple[str, ...] = ()
+    damage: str | None = None
+    """The reason why an update ignores the existing file."""
 
 
 def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
@@ -73,7 +75,7 @@ def _parse_baseline(text: str, path: Path) -> Baseline:
     try:
         tables = data.get("check", [])
         tables = map(legacy_config.upgrade_baseline_entry, tables) if version == legacy_config.VERSION else tables
-        return Baseline({table["name"]: _parse_record(table, data.get("definitions", {})) for table in tables}, version)
+        return Baseline({table["name"]: _parse_record(table) for table in tables}, version)
     except KeyError as error:
         problem = f"the key {error.args[0]} is missing"
     except (AttributeError, TypeError, ValueError):
@@ -81,11 +83,11 @@ def _parse_baseline(text: str, path: Path) -> Baseline:
     raise UsageError(f"{path} is damaged: {problem}")
 
 
-def _parse_record(table: Mapping[str, Any], definitions: Mapping[str, str]) -> CheckRecord:
+def _parse_record(table: Mapping[str, Any]) -> CheckRecord:
     if "claims" not in table and "variables" not in table:
         return CheckRecord(_parse_counts(table))
     counts = _parse_counts(table) if "verdict" in table or "digest" in table else None
-    claims = parse_claims(table["claims"], definitions)
+    claims = parse_claims(table["claims"])
     return CheckRecord(counts, claims, tuple(table["variables"].split()), str(table.get("title", "")))
 
 
@@ -109,20 +111,13 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
 
 def format_baseline(records: Mapping[str, CheckRecord]) -> str:
     """Serialize a baseline as diff-friendly TOML, sorted by check name and with one value per line."""
-    definitions = DefinitionTable()
     lines = [HEADER, f"version = {VERSION}"]
     for name in sorted(records):
-        lines += ["", "[[check]]", f"name = {_toml_string(name)}", *_format_record(records[name], definitions)]
-    lines += [
-        "",
-        "# The fingerprint of each property and assumption, and the variables that it reads.",
-        "[definitions]",
-    ]
-    lines += [f"{_toml_string(key)} = {_toml_string(value)}" for key, value in sorted(definitions.entries.items())]
+        lines += ["", "[[check]]", f"name = {_toml_string(name)}", *_format_record(records[name])]
     return "\n".join([*lines, ""])
 
 
-def _format_record(record: CheckRecord, definitions: DefinitionTable) -> Iterator[str]:
+def _format_record(record: CheckRecord) -> Iterator[str]:
     if record.title:
         yield f"title = {_toml_string(record.title)}"
     if record.claims is not None:
@@ -131,7 +126,7 @@ def _format_record(record: CheckRecord, definitions: DefinitionTable) -> Iterato
         yield "claims = []"
     if record.counts is not None:
         yield from _format_counts(record.counts)
-    for table in claims_to_tables(record.claims or (), definitions):
+    for table in claims_to_tables(record.claims or ()):
         yield "[[check.claims]]"
         yield from (f"{key} = {_toml_value(value)}" for key, value in table.items())
 
@@ -168,7 +163,7 @@ def _toml_value(value: Any) -> str:
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_toml_string(key)} = {_toml_value(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list):
-        return f"[{', '.join(map(_toml_value, value))}]"
+        return "[\n" + "".join(f"  {_toml_value(item)},\n" for item in value) + "]"
     return _toml_string(value) if isinstance(value, str) else json.dumps(value)
 
 

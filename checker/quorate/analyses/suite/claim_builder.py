@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, assert_never
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
-from quorate.analyses.suite.claims import ASSERTION, ClaimScope, Evidence, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claims import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
 from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.model_facts import describe_model
@@ -40,7 +40,9 @@ def replay_claim(check: ReplayCheck, trace: Trace) -> SuiteClaim:
     """Return the claim that a saved trace replays as it should."""
     steps = [(step.action, step.arguments) for step in trace.steps]
     content = json.dumps([str(trace.source), trace.kind, trace.property, trace.parameters, steps], sort_keys=True)
-    return SuiteClaim(check.model, Fingerprinted.of_text(check.name, content), Evidence.REPLAYED, ClaimScope(), "trace")
+    return SuiteClaim(
+        check.model, Fingerprinted.of_text(check.name, content), EvidenceKind.REPLAYED, ClaimScope(), "trace"
+    )
 
 
 def _scenario_claims(
@@ -50,7 +52,9 @@ def _scenario_claims(
     if outcome.result.is_bounded:
         scope = replace(scope, bounds=bound_fingerprints(source))
     return (
-        SuiteClaim(check.model, Fingerprinted.of_text(check.sequence), Evidence(outcome.verdict), scope, "scenario"),
+        SuiteClaim(
+            check.model, Fingerprinted.of_text(check.sequence), EvidenceKind(outcome.verdict), scope, "scenario"
+        ),
     )
 
 
@@ -72,7 +76,7 @@ class _PropertyClaims:
         evidence = self._evidence(item)
         # The parameterized prover does not test whether a step invariant is trivial.
         is_constant = (
-            evidence is Evidence.PROVED and item.kind == "step_invariant" and self._reads_no_variable(item.name)
+            evidence is EvidenceKind.PROVED and item.kind == "step_invariant" and self._reads_no_variable(item.name)
         )
         is_trivial = is_constant or (item.proof is not None and item.proof.status == "trivial")
         can_fail = item.cannot_fail is None and not is_trivial
@@ -91,34 +95,36 @@ class _PropertyClaims:
         if self.outcome.exit_code != Exit.HOLDS or is_reduced or not check.origin.has_baseline:
             return []
         if isinstance(check, ProofCheck):
-            evidence = Evidence.PROVED
+            evidence = EvidenceKind.PROVED
             scope = replace(min(passing, key=lambda claim: len(claim.scope.free)).scope, fairness=())
         else:
-            evidence = Evidence.SAMPLED if self.outcome.is_sampled else Evidence.SEARCHED
+            evidence = EvidenceKind.SAMPLED if self.outcome.is_sampled else EvidenceKind.SEARCHED
             scope = replace(self.scope, bounds=self._bounds)
         return [
             SuiteClaim(check.model, subject, evidence, scope, ASSERTION)
             for subject in assertion_fingerprints(self.source)
         ]
 
-    def _evidence(self, item: PropertyResult) -> Evidence:
+    def _evidence(self, item: PropertyResult) -> EvidenceKind:
         match item.verdict:
             case Violated():
-                return Evidence.VIOLATED
+                return EvidenceKind.VIOLATED
             case Proved():
-                return Evidence.VACUOUS if self.outcome.verdict == Vacuous.name else Evidence.PROVED
+                return EvidenceKind.VACUOUS if self.outcome.verdict == Vacuous.name else EvidenceKind.PROVED
             case Holds() | HoldsWithinBounds():
-                return Evidence.SEARCHED
+                return EvidenceKind.SEARCHED
             case Inconclusive():
                 return (
-                    Evidence.SAMPLED if self.outcome.is_sampled and item.kind != "reachable" else Evidence.INCONCLUSIVE
+                    EvidenceKind.SAMPLED
+                    if self.outcome.is_sampled and item.kind != "reachable"
+                    else EvidenceKind.INCONCLUSIVE
                 )
             case Vacuous():
-                return Evidence.VACUOUS
+                return EvidenceKind.VACUOUS
             case _:
                 assert_never(item.verdict)
 
-    def _scope(self, item: PropertyResult, evidence: Evidence) -> ClaimScope:
+    def _scope(self, item: PropertyResult, evidence: EvidenceKind) -> ClaimScope:
         scope = self.scope
         if isinstance(item.verdict, Violated):
             # A proof may find its counterexample at other parameter values.

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import difflib
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from quorate.analyses.suite.baseline import CheckRecord
-from quorate.analyses.suite.claims import ClaimScope, Evidence, Fingerprinted, LostClaim, SuiteClaim
+from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
@@ -17,7 +18,7 @@ def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_s
 
     `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
     """
-    variables = () if outcome.model is None else outcome.model.variables
+    variables = () if outcome.model is None else outcome.model.variable_names
     comparison = _ClaimComparison(outcome.check.label, _renamings(recorded.variables, variables), has_same_states)
     unmatched = list(outcome.claims)
     changed = []
@@ -31,7 +32,7 @@ def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_s
             unmatched.remove(matches[0])
             losses += comparison.compare(old, matches[0])
         # A violation that has disappeared is the concern of the check's expected verdict.
-        elif old.evidence is not Evidence.VIOLATED or not is_renamed:
+        elif old.evidence is not EvidenceKind.VIOLATED or not is_renamed:
             changed.append(old.subject.name)
     for name in changed:
         if any(new.subject.name == name for new in unmatched):
@@ -43,7 +44,10 @@ def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_s
 
 def _renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
     """Pair each variable that has disappeared with the new one that is declared in its place."""
-    pairs = zip(old, new, strict=True) if len(old) == len(new) else ()
+    pairs: list[tuple[str, str]] = []
+    for _, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():
+        if old_end - old_start == new_end - new_start:
+            pairs += zip(old[old_start:old_end], new[new_start:new_end], strict=True)
     return {before: after for before, after in pairs if before not in new and after not in old}
 
 
@@ -63,7 +67,7 @@ class _ClaimComparison:
 
     def compare(self, old: SuiteClaim, new: SuiteClaim) -> Iterator[LostClaim]:
         name = old.subject.name
-        if old.evidence is Evidence.VIOLATED:
+        if old.evidence is EvidenceKind.VIOLATED:
             return
         if new.evidence is not old.evidence:
             yield LostClaim(self.check, "weaker", name, f"was {old.evidence}, and is now {new.evidence}")

@@ -2,45 +2,26 @@
 
 from __future__ import annotations
 
-import itertools
-import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from quorate.analyses.suite.claims import ClaimScope, Evidence, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
 
 
-class DefinitionTable:
-    """The fingerprints of a baseline, stored once for all its checks. A key is a name, numbered if ambiguous."""
-
-    def __init__(self) -> None:
-        self.entries: dict[str, str] = {}
-
-    def key(self, subject: Fingerprinted) -> str:
-        """Add a fingerprint if it is new, and return its key."""
-        value = " ".join((subject.digest, *subject.variables))
-        keys = (subject.name if number == 1 else f"{subject.name} #{number}" for number in itertools.count(1))
-        return next(key for key in keys if self.entries.setdefault(key, value) == value)
-
-
-def claims_to_tables(claims: Sequence[SuiteClaim], definitions: DefinitionTable) -> list[dict[str, Any]]:
+def claims_to_tables(claims: Sequence[SuiteClaim]) -> list[dict[str, Any]]:
     tables: dict[str, dict[str, Any]] = {}
     for claim in claims:
-        scope = {key: value for key, value in claim.scope.to_data(definitions.key).items() if value}
+        scope = {key: value for key, value in claim.scope.to_data(_format_fingerprint).items() if value}
         shared = {"model": portable_path(claim.model), "evidence": claim.evidence.value, **scope}
         table = tables.setdefault(repr(shared), {**shared, "subjects": []})
-        table["subjects"].append(definitions.key(claim.subject))
+        table["subjects"].append(_format_fingerprint(claim.subject))
     return list(tables.values())
 
 
-def parse_claims(tables: Sequence[Mapping[str, Any]], definitions: Mapping[str, str]) -> tuple[SuiteClaim, ...]:
+def parse_claims(tables: Sequence[Mapping[str, Any]]) -> tuple[SuiteClaim, ...]:
     """Invert `claims_to_tables`. Raises AttributeError, KeyError, TypeError or ValueError for a damaged table."""
-
-    def look_up(key: str) -> Fingerprinted:
-        digest, *variables = definitions[key].split()
-        return Fingerprinted(re.sub(r" #\d+$", "", key), digest, tuple(variables))
 
     claims = []
     for table in tables:
@@ -49,13 +30,14 @@ def parse_claims(tables: Sequence[Mapping[str, Any]], definitions: Mapping[str, 
             free=tuple(_parse_range(name, limits) for name, limits in table.get("free", {}).items()),
             conditions=tuple(table.get("conditions", ())),
             faults=table.get("faults", ""),
-            bounds=tuple(map(look_up, table.get("bounds", ()))),
-            fairness=tuple(map(look_up, table.get("fairness", ()))),
+            bounds=tuple(map(_parse_fingerprint, table.get("bounds", ()))),
+            fairness=tuple(map(_parse_fingerprint, table.get("fairness", ()))),
             possible_failures=tuple(table.get("possible_failures", ())),
             assumptions=tuple(table.get("assumptions", ())),
         )
         claims += [
-            SuiteClaim(table["model"], look_up(key), Evidence(table["evidence"]), scope) for key in table["subjects"]
+            SuiteClaim(table["model"], _parse_fingerprint(key), EvidenceKind(table["evidence"]), scope)
+            for key in table["subjects"]
         ]
     return tuple(claims)
 
@@ -63,3 +45,14 @@ def parse_claims(tables: Sequence[Mapping[str, Any]], definitions: Mapping[str, 
 def _parse_range(name: str, limits: Mapping[str, Any]) -> ParameterRange:
     numbers = {key: int(value) for key, value in limits.items()}
     return ParameterRange(name, numbers.get("minimum"), numbers.get("maximum"))
+
+
+def _format_fingerprint(subject: Fingerprinted) -> str:
+    """Return `name # digest variables`. Each record repeats it, so that git can merge records independently."""
+    return " ".join((subject.name, "#", subject.digest, *subject.variables))
+
+
+def _parse_fingerprint(text: str) -> Fingerprinted:
+    name, fingerprint = text.rsplit(" # ", 1)
+    digest, *variables = fingerprint.split()
+    return Fingerprinted(name, digest, tuple(variables))

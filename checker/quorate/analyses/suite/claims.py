@@ -15,7 +15,7 @@ ASSERTION = "assertion"
 """The kind of a claim about an `assert` in a step."""
 
 
-class Evidence(StrEnum):
+class EvidenceKind(StrEnum):
     """The way in which a check decided a property, or the reason why it did not."""
 
     PROVED = "proved"
@@ -30,11 +30,11 @@ class Evidence(StrEnum):
 
     @property
     def is_decided(self) -> bool:
-        return self not in (Evidence.INCONCLUSIVE, Evidence.VACUOUS)
+        return self not in (EvidenceKind.INCONCLUSIVE, EvidenceKind.VACUOUS)
 
     @property
     def is_passing(self) -> bool:
-        return self in (Evidence.PROVED, Evidence.SEARCHED, Evidence.SAMPLED)
+        return self in (EvidenceKind.PROVED, EvidenceKind.SEARCHED, EvidenceKind.SAMPLED)
 
 
 @dataclass(frozen=True)
@@ -102,7 +102,7 @@ class SuiteClaim:
 
     model: str
     subject: Fingerprinted
-    evidence: Evidence
+    evidence: EvidenceKind
     scope: ClaimScope
     kind: str = field(default="", compare=False)
     can_fail: bool = field(default=True, compare=False)

@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
-from quorate.analyses.suite.checks import PropertyCheck
+from quorate.analyses.suite.checks import PropertyCheck, SuiteCheck
 from quorate.analyses.suite.outcome import BaselineCounts, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.trace import violation_name
-from quorate.data.verdict import Verdict, Violated, exit_code
+from quorate.data.verdict import Violated, exit_code
 from quorate.language.properties.base import violates
 
 
-def with_further_violations(outcome: CheckOutcome, recorded: BaselineCounts | None) -> CheckOutcome:
-    """Report each violation beside the expected result.
+def with_further_violations(
+    outcome: CheckOutcome, checks: Sequence[SuiteCheck], recorded: BaselineCounts | None
+) -> CheckOutcome:
+    """Report each violation that none of the suite's `checks` of the same model instance expects.
 
     A correct model fails if it violates more than its known violation, unless its baseline has always recorded that.
     A broken variant's other violations, and a lasso that a proof of safety happens to find, are warnings.
     """
-    further = {} if outcome.problems else _further_violations(outcome)
+    further = {} if outcome.problems else _further_violations(outcome, checks)
     if not further:
         return outcome
     verdicts = {} if recorded is None else recorded.properties
@@ -30,34 +33,32 @@ def with_further_violations(outcome: CheckOutcome, recorded: BaselineCounts | No
             outcome,
             counterexample=verdict.trace,
             exit_code=exit_code(verdict),
-            problems=(problem,),
+            problems=(problem, "if that is known too, add a check that expects it"),
             has_further_violation=True,
         )
     warning = f"{outcome.check.label} also found a violation of {join_names(list(further))}"
     return replace(outcome, warning="; ".join(filter(None, (outcome.warning, warning))))
 
 
-def _further_violations(outcome: CheckOutcome) -> dict[str, Violated]:
+def _further_violations(outcome: CheckOutcome, checks: Sequence[SuiteCheck]) -> dict[str, Violated]:
     check = outcome.check
-    if not isinstance(check, PropertyCheck):
+    # A check that expects a violation, but names no property, expects every violation.
+    if not isinstance(check, PropertyCheck) or (check.verdict == Violated.name and check.violates is None):
         return {}
     verdicts = {item.name: item.verdict for item in outcome.properties}
-    expected: list[str] = []
-    if check.verdict == Violated.name:
-        # A check that names no property expects any violation.
-        expected = [
-            name for name in verdicts if check.violates is None or _is_named(check.violates, name, verdicts[name])
-        ]
     if outcome.proof is not None:
         verdicts |= {item.name: item.verdict for item in outcome.proof.liveness}
-        verdicts |= {item.name: item.verdict for item in outcome.proof.lemmas if not expected}
+        verdicts |= {item.name: item.verdict for item in outcome.proof.lemmas if check.verdict != Violated.name}
+    instance = (check.spec, check.parameters, check.faults)
+    siblings = [other for other in checks if (other.spec, other.parameters, other.faults) == instance]
+    expected = [other.violates for other in siblings if isinstance(other, PropertyCheck) and other.violates]
     return {
-        name: verdict for name, verdict in verdicts.items() if isinstance(verdict, Violated) and name not in expected
+        name: verdict
+        for name, verdict in verdicts.items()
+        if isinstance(verdict, Violated) and not any(_is_named(target, name, verdict) for target in expected)
     }
 
 
-def _is_named(expected: str, name: str, verdict: Verdict) -> bool:
-    names = [name]
-    if isinstance(verdict, Violated):
-        names += [violation_name(verdict.trace), verdict.trace.property or verdict.trace.kind]
+def _is_named(expected: str, name: str, verdict: Violated) -> bool:
+    names = [name, violation_name(verdict.trace), verdict.trace.property or verdict.trace.kind]
     return any(map(violates(expected).matches, names))

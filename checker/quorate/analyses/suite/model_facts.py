@@ -32,7 +32,7 @@ class ModelFacts:
     """The value of every parameter, including node counts and fault budgets."""
     defaults: Mapping[str, ParameterValue]
     """The default of every Boolean and enum parameter."""
-    variables: tuple[str, ...]
+    variable_names: tuple[str, ...]
 
 
 def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
@@ -58,7 +58,7 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
         defaults={
             name: constant_to_data(param.default) for name, param in parameters.items() if param.choices is not None
         },
-        variables=tuple(name for name, declaration in declared.items() if declaration.is_variable),
+        variable_names=tuple(name for name, declaration in declared.items() if declaration.is_variable),
     )
 
 

@@ -158,6 +158,8 @@ def outcome_exit_code(outcome: CheckOutcome) -> Exit:
     """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
     if outcome.is_as_expected:
         return Exit.HOLDS
+    if outcome.is_interrupted:
+        return Exit.INCONCLUSIVE
     check, trace = outcome.check, outcome.counterexample
     wrong_property = trace is not None and not _violates_as_expected(check, trace, outcome.properties)
     is_unexpected = outcome.problems and (

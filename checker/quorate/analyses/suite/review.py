@@ -42,7 +42,8 @@ class SuiteBaselines:
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
         record = self.by_suite[outcome.check.origin.suite].records.get(outcome.check.name, CheckRecord())
-        outcome = with_further_violations(outcome, record.counts)
+        checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
+        outcome = with_further_violations(outcome, checks, record.counts)
         compared = with_differences(outcome, record.counts)
         if outcome.problems:
             return outcome if self.is_update else compared
@@ -94,7 +95,8 @@ class SuiteBaselines:
             accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
             update = update_baseline(suite, outcomes, removed)
             updates.append(update if update.error else replace(update, accepted=accepted))
-        return replace(result, updates=tuple(updates))
+        notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
+        return replace(result, updates=tuple(updates), notes=(*result.notes, *notes))
 
     def _is_new(self, outcome: CheckOutcome) -> bool:
         baseline = self.by_suite[outcome.check.origin.suite]

@@ -158,8 +158,8 @@ def _run_checks(
     observer.on_start(checks)
     try:
         for outcome in run_checks(checks, workers, interrupted, observer.on_progress):
-            if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and interrupted():
-                outcome = replace(outcome, is_interrupted=True)
+            if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and interrupted():
+                outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
             outcome = baselines.compare(outcome)
             outcomes[outcome.check.origin.suite, outcome.check.name] = outcome
             if outcome.has_run:

@@ -29,8 +29,8 @@ from quorate.analyses.suite.step_sequence import follow_sequence
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import NOTHING_CHECKED, Exit, QuorateError, UsageError
 from quorate.data.results import Progress, PropertyResults
-from quorate.data.trace import TEMPORAL_KINDS
-from quorate.data.verdict import Inconclusive
+from quorate.data.trace import TEMPORAL_KINDS, violation_name
+from quorate.data.verdict import Inconclusive, exit_code
 from quorate.execution.rerun_outcome import Still
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.replay import replay_saved_trace
@@ -134,6 +134,11 @@ def _run_scenario(check: ScenarioCheck, model: Model, resources: CheckResources)
     # The attempt holds values of the model's own classes, which a worker cannot send to its parent.
     outcome = partial(CheckOutcome, check, result=replace(result, nearest_attempt=None))
     step = f"step {result.steps + 1}, {result.blocked},"
+    if result.failure is not None:
+        problem = f"violated: {violation_name(result.failure.trace)}"
+        return outcome(
+            result.failure.name, exit_code(result.failure), counterexample=result.failure.trace, problems=(problem,)
+        )
     if result.stopped is not None:
         reason = f"{result.stopped.reason}, and {step} was not reached"
         return outcome(result.stopped.name, Exit.INCONCLUSIVE, problems=(reason,))

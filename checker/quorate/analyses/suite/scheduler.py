@@ -34,8 +34,10 @@ def run_checks(
     """
     proofs = [check for check in checks if _is_general_proof(check)]
     others = [check for check in checks if not _is_general_proof(check)]
+    # Even a lone proof gets a worker, so that the other outcomes survive if the system kills it.
+    run_batch = _run_in_parallel if min(workers, len(checks)) > 1 else _run_in_this_process
     unsafe_models = set()
-    for outcome in _run_batch(others, workers, interrupted, notify):
+    for outcome in run_batch(others, workers, interrupted, notify):
         if (spec := _unsafe_model(outcome)) is not None:
             unsafe_models.add(spec)
         yield outcome
@@ -43,7 +45,7 @@ def run_checks(
     for check in skipped:
         reason = "skipped, because a check found a violation in this model"
         yield CheckOutcome(check, "not run", Exit.INCONCLUSIVE, 0.0, problems=(reason,), is_skipped=True)
-    yield from _run_batch([check for check in proofs if check not in skipped], workers, interrupted, notify)
+    yield from run_batch([check for check in proofs if check not in skipped], workers, interrupted, notify)
 
 
 def _unsafe_model(outcome: CheckOutcome) -> str | None:
@@ -74,12 +76,9 @@ def _is_general_proof(check: SuiteCheck) -> bool:
     return isinstance(check, ProofCheck) and "any" in check.parameters.values() and check.verdict in (None, "proved")
 
 
-def _run_batch(
+def _run_in_this_process(
     checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
 ) -> Iterator[CheckOutcome]:
-    if min(workers, len(checks)) > 1:
-        yield from _run_in_parallel(checks, workers, interrupted, notify)
-        return
     for check in checks:
         if interrupted():
             yield _interrupted_outcome(check)
@@ -94,6 +93,8 @@ def _run_in_parallel(
     checks: Sequence[SuiteCheck], workers: int, interrupted: Callable[[], bool], notify: SuiteProgressCallback
 ) -> Iterator[CheckOutcome]:
     """Run checks in worker processes. A check that may have lacked memory because of the others is retried alone."""
+    if not checks:
+        return
     processes = min(workers, len(checks))
     total_memory = default_memory_limit()
     share = None if total_memory is None else total_memory // processes
@@ -108,7 +109,7 @@ def _run_in_parallel(
             elif processes > 1 and (isinstance(outcome, WorkerDied) or outcome.is_out_of_memory):
                 retries.append(check)
             elif isinstance(outcome, WorkerDied):
-                problem = "its worker process was killed, also when it ran alone; if memory ran out, set max_memory"
+                problem = "its worker process was killed while it ran alone; if memory ran out, set max_memory"
                 yield CheckOutcome(check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(problem,))
             else:
                 yield outcome
@@ -118,16 +119,15 @@ def _run_in_parallel(
 
 def _run_in_worker(
     memory: int | None,
-    solvers: int,
+    cpus: int,
     check: SuiteCheck,
     interrupted: Callable[[], bool],
     on_progress: Callable[[Any], None],
 ) -> CheckOutcome:
     on_progress(None)
-    # One thread each, because the checks already run in parallel.
     return run_check(
         check,
-        CheckResources(memory=memory, threads=1, solvers=solvers, interrupted=interrupted, on_progress=on_progress),
+        CheckResources(memory=memory, threads=cpus, solvers=cpus, interrupted=interrupted, on_progress=on_progress),
     )
 
 

@@ -15,6 +15,7 @@ from quorate.data.verdict import Inconclusive, Violated
 from quorate.execution.explain_step import Attempt, why
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.language.model import Model, iter_initial_states
+from quorate.language.params import Bound
 from quorate.search.exploration import Exploration, ProgressAnnotator, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.scenario_search import ScenarioRestriction
@@ -35,7 +36,9 @@ class SequenceResult:
     nearest_attempt: Attempt | None = None
     stopped: Inconclusive | None = None
     is_bounded: bool = False
-    """True if the sequence is impossible, but a bound pruned the search."""
+    """True if the sequence is impossible, but a bound pruned the search or limits the model."""
+    failure: Violated | None = None
+    """The failing step, such as an assertion, at which the search `stopped`."""
 
     @property
     def is_possible(self) -> bool:
@@ -78,12 +81,24 @@ def follow_sequence(
         trace = replace(scenario.strip_trace(verdict.trace), kind="run", property=None, reasons=())
         return SequenceResult(len(texts), len(texts), trace)
     witnesses = [item.witness for item in result.properties if item.witness is not None]
+    failure = None
     stopped = verdict if isinstance(verdict, Inconclusive) else None
     if isinstance(verdict, Violated) and verdict.trace.fault is not None:
         stopped = Inconclusive(StoppedAtFault(verdict.trace.fault.transaction or verdict.trace.fault.action))
+        failure = Violated(scenario.strip_trace(verdict.trace))
+    has_bound = any(isinstance(param, Bound) for param in model._meta.parameters().values())
     blocked = texts[len(witnesses)]
     attempt = None if stopped is not None else _blocked_attempt(model, scenario, witnesses, blocked)
-    return SequenceResult(len(texts), len(witnesses), None, blocked, attempt, stopped, is_bounded=result.states.cut > 0)
+    return SequenceResult(
+        len(texts),
+        len(witnesses),
+        None,
+        blocked,
+        attempt,
+        stopped,
+        is_bounded=has_bound or result.states.cut > 0,
+        failure=failure,
+    )
 
 
 def _blocked_attempt(

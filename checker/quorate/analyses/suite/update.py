@@ -24,10 +24,10 @@ def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
     omitted = [check for check in suite.checks if check.name not in selected]
     try:
         baseline = read_baseline(suite.lock, allows_conflicts=True)
-    except UsageError:
+    except UsageError as error:
         if omitted:
             raise
-        return Baseline()
+        return Baseline(damage=error.message)
     for check in omitted:
         if check.name in baseline.conflicts:
             message = f"{suite.lock} has a merge conflict in the record of {check.label}, which this run omits"
@@ -65,5 +65,5 @@ def _try_update(suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collect
 
 def _record(outcome: CheckOutcome) -> CheckRecord:
     claims = tuple(claim for claim in outcome.claims if claim.evidence.is_decided)
-    variables = () if outcome.model is None else outcome.model.variables
+    variables = () if outcome.model is None else outcome.model.variable_names
     return CheckRecord(outcome.counts, claims, variables, outcome.check.label if outcome.check.title else "")

@@ -73,22 +73,19 @@ def _validate_file_name(file: Path) -> None:
 def _copy_protocol(
     folder: Path, name: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
-    """Copy a bundled protocol into a folder, and run its checks once to record the expected results."""
-    from quorate.analyses.suite.run import run_suite
+    """Copy a bundled protocol into a folder, with a baseline."""
+    from quorate.analyses.suite.shipped import shipped_suite_file
     from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
-    from quorate_reports.commands.suite.progress import SuiteProgress
 
     if folder.suffix == ".py":
         hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
         raise UsageError(f"a copy of {name} is a folder, but {folder} names a Python file", hint=hint)
     files = protocol_files(name)
-    _write_folder(folder, files)
-    errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
-    with closing(SuiteProgress(errors, verbose=False)) as progress:
-        code = run_suite(folder / "quorate.toml", update=True, interrupted=interrupted, observer=progress).exit_code
-    if code != Exit.HOLDS:
-        errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
-        errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
+    # Only a suite that takes long ships its baseline.
+    shipped = shipped_suite_file(name).with_name(f"{name}.lock")
+    baseline = {PurePosixPath("quorate.lock"): shipped.read_text(encoding="utf-8")} if shipped.is_file() else {}
+    _write_folder(folder, {**files, **baseline})
+    if not baseline and (code := _record_baseline(folder, errors, interrupted)) != Exit.HOLDS:
         return code
     page.line(f"Wrote {folder}, a copy of {name}:")
     for path in (*files, "quorate.lock"):
@@ -98,6 +95,19 @@ def _copy_protocol(
     page.line(f"The model is {copied_model_spec(find_model(name))}.")
     page.verbatim(f"Verify it after each edit:  {shell.with_working_dir(str(folder), 'quorate test')}")
     return Exit.HOLDS
+
+
+def _record_baseline(folder: Path, errors: TextPage, interrupted: Callable[[], bool] | None) -> Exit:
+    from quorate.analyses.suite.run import run_suite
+    from quorate_reports.commands.suite.progress import SuiteProgress
+
+    errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
+    with closing(SuiteProgress(errors, verbose=False)) as progress:
+        code = run_suite(folder / "quorate.toml", update=True, interrupted=interrupted, observer=progress).exit_code
+    if code != Exit.HOLDS:
+        errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
+        errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
+    return code
 
 
 def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:

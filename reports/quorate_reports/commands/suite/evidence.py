@@ -7,24 +7,30 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import ClaimScope, Evidence, SuiteClaim
+from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit
 from quorate.data.nouns import pluralize
-from quorate_reports.commands.suite.scopes import describe_configurations, describe_sizes, list_configurations
+from quorate.data.proof_scope import ProofScope
+from quorate_reports.commands.suite.scopes import (
+    describe_configurations,
+    describe_sizes,
+    has_defaults,
+    list_configurations,
+)
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.values import format_parameters
 from quorate_reports.text.wording import format_proof_caveats
 
 BY_WEIGHT = (
-    Evidence.VACUOUS,
-    Evidence.INCONCLUSIVE,
-    Evidence.SAMPLED,
-    Evidence.SEARCHED,
-    Evidence.PROVED,
-    Evidence.VIOLATED,
+    EvidenceKind.VACUOUS,
+    EvidenceKind.INCONCLUSIVE,
+    EvidenceKind.SAMPLED,
+    EvidenceKind.SEARCHED,
+    EvidenceKind.PROVED,
+    EvidenceKind.VIOLATED,
 )
 """The kinds of evidence on a property. A violation outweighs everything else."""
 MAX_OPTIONS_WIDTH = 40
@@ -53,9 +59,11 @@ class PropertyEvidence:
         return [claim for _, claim in self.findings]
 
     @property
-    def strongest(self) -> Evidence:
+    def strongest(self) -> EvidenceKind:
         return max(
-            (claim.evidence for claim in self.claims if claim.can_fail), key=BY_WEIGHT.index, default=Evidence.VACUOUS
+            (claim.evidence for claim in self.claims if claim.can_fail),
+            key=BY_WEIGHT.index,
+            default=EvidenceKind.VACUOUS,
         )
 
     @property
@@ -65,14 +73,14 @@ class PropertyEvidence:
 
     @property
     def style(self) -> str:
-        if self.strongest is Evidence.VIOLATED:
+        if self.strongest is EvidenceKind.VIOLATED:
             return BAD
-        return GOOD if self.is_settled and self.strongest is not Evidence.SAMPLED else WARN
+        return GOOD if self.is_settled and self.strongest is not EvidenceKind.SAMPLED else WARN
 
     @property
     def assumptions(self) -> list[str]:
         """The fairness under which the property holds, the assumptions of the suite, and any long list of options."""
-        if self.strongest is Evidence.VIOLATED:
+        if self.strongest is EvidenceKind.VIOLATED:
             return []
         names = [fair.name for claim in self.claims for fair in claim.scope.fairness]
         # A claim lists the weak fairness that strong fairness implies.
@@ -86,7 +94,7 @@ class PropertyEvidence:
 
     def describe(self) -> str:
         """Return the strongest verdict with its scope: `proved for any size; searched on 2 to 4 servers`."""
-        if violations := self._with(Evidence.VIOLATED):
+        if violations := self._with(EvidenceKind.VIOLATED):
             values = violations[0].scope.fixed
             shown = {name: value for name, value in values.items() if value != self.model.defaults.get(name)}
             return f"violated with {format_parameters(shown)}" if shown else "violated"
@@ -95,21 +103,21 @@ class PropertyEvidence:
             parts.append(self._describe_proofs())
         elif self._is_lost:
             parts.append("not proved")
-        if searches := self._with(Evidence.SEARCHED):
+        if searches := self._with(EvidenceKind.SEARCHED):
             parts.append(f"{self._search_verdict(searches)} {self._describe_instances(searches)}")
-        if samples := self._with(Evidence.SAMPLED):
+        if samples := self._with(EvidenceKind.SAMPLED):
             parts.append(f"sampled {self._describe_instances(samples)}")
         if self._open_searches:
             parts.append(f"inconclusive in {pluralize(self._open_searches, 'search', 'searches')}")
         return "; ".join(part.rstrip() for part in parts) or self._describe_no_evidence()
 
-    def _with(self, evidence: Evidence) -> list[SuiteClaim]:
+    def _with(self, evidence: EvidenceKind) -> list[SuiteClaim]:
         return [claim for claim in self.claims if claim.evidence is evidence and claim.can_fail]
 
     @cached_property
     def _proofs(self) -> list[ClaimScope]:
         """The scopes of the most general proofs, which differ only in their fixed parameters."""
-        scopes = [claim.scope for claim in self._with(Evidence.PROVED)]
+        scopes = [claim.scope for claim in self._with(EvidenceKind.PROVED)]
         best = max(scopes, key=lambda scope: (scope.integers.is_any_size, len(scope.free)), default=ClaimScope())
         return [scope for scope in scopes if scope.integers == best.integers or not best.free]
 
@@ -125,7 +133,7 @@ class PropertyEvidence:
         if not integers.free:
             words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
         else:
-            words = ["for any size" if integers.is_any_size else format_full_scope(integers)]
+            words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
             options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else "with the listed options"
             words += ["and" if options and integers.fixed else "", options]
         is_weaker = self._is_lost and not integers.is_any_size
@@ -147,7 +155,8 @@ class PropertyEvidence:
     def _describe_instances(self, claims: Sequence[SuiteClaim]) -> str:
         configurations = [claim.scope.fixed for claim in claims]
         # After a proof for any size, the sizes suffice.
-        sizes = describe_sizes(configurations, self.model) if self._is_proved_generally else ""
+        plain = [values for values in configurations if has_defaults(values, self.model)]
+        sizes = describe_sizes(plain, self.model) if self._is_proved_generally and plain else ""
         return sizes or describe_configurations(configurations, self.model)
 
     def _describe_no_evidence(self) -> str:
@@ -164,14 +173,20 @@ class PropertyEvidence:
             if outcome.proof is not None and outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE:
                 required = {name for name, value in outcome.check.parameters.items() if value == "any"}
                 covered = {free.name for free in claim.scope.free if free.maximum is None}
-                if claim.evidence is not Evidence.PROVED or not required <= covered:
+                if claim.evidence is not EvidenceKind.PROVED or not required <= covered:
                     return True
         return False
 
     @property
     def _open_searches(self) -> int:
         """The number of the suite's searches that should have decided the property, but stopped before."""
-        stopped = [outcome for outcome, claim in self.findings if claim.evidence is Evidence.INCONCLUSIVE]
+        stopped = [outcome for outcome, claim in self.findings if claim.evidence is EvidenceKind.INCONCLUSIVE]
         return len(
             {item.check.name for item in stopped if item.problems and item.proof is None and not item.check_to_add}
         )
+
+
+def _describe_any_size(scope: ProofScope) -> str:
+    """Name each declared minimum that excludes a real cluster. Two nodes are the smallest one."""
+    minimums = [str(free) for free in scope.free if free.is_node_count and (free.minimum or 0) > 2]
+    return f"for any size ({', '.join(minimums)})" if minimums else "for any size"

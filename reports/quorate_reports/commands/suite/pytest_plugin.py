@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from quorate_reports.commands.suite.legacy_fixture import LegacyFixture
 
 SUITE_FILENAME = "quorate.toml"
+NOTE_PROPERTY = "quorate_note"
 
 
 class UnexpectedCheckResult(AssertionError):  # noqa: N818 - pytest shows only the message
@@ -46,6 +47,14 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "quorate: a check from quorate.toml")
     config.addinivalue_line("markers", "quorate_big: a big check, run only with --quorate-big")
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Print the notes of passing checks. As warnings, they would fail a project that treats warnings as errors."""
+    for report in terminalreporter.stats.get("passed", ()):
+        for key, note in getattr(report, "user_properties", ()):
+            if key == NOTE_PROPERTY:
+                terminalreporter.write_line(f"note: {note}")
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -105,7 +114,7 @@ class SuiteItem(pytest.Item):
 
         outcome = run_single_check(self.suite, self.check)
         if outcome.warning is not None:
-            self.add_report_section("call", "quorate", outcome.warning)
+            self.user_properties.append((NOTE_PROPERTY, outcome.warning))
         if outcome.is_as_expected:
             return
         lines = [*list_findings(outcome), *([outcome.error] if outcome.error else [])]

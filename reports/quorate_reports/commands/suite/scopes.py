@@ -12,7 +12,7 @@ from typing import TypeAlias
 from quorate.analyses.suite.claims import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.data.errors import join_names
-from quorate.data.nouns import plural_node_noun, pluralize
+from quorate.data.nouns import plural_node_noun
 
 Configuration: TypeAlias = Mapping[str, ParameterValue]
 Grid: TypeAlias = dict[str, frozenset[ParameterValue]]
@@ -24,9 +24,16 @@ def describe_configurations(configurations: Sequence[Configuration], model: Mode
     """Describe configurations, as in `on 2 and 3 servers with crashes=1`, or count them if that would be too long."""
     phrase = list_configurations(configurations, model)
     distinct = {frozenset(configuration.items()) for configuration in configurations}
-    if len(phrase) <= MAX_PHRASE_WIDTH:
+    if len(phrase) <= MAX_PHRASE_WIDTH or len(distinct) == 1:
         return phrase
-    return f"in {pluralize(len(distinct), 'configuration')} {describe_sizes(configurations, model)}".rstrip()
+    counted = f"in {len(distinct)} configurations {describe_sizes(configurations, model)}".rstrip()
+    with_options = sum(not has_defaults(dict(values), model) for values in distinct)
+    return f"{counted}, {with_options} with non-default options" if with_options else counted
+
+
+def has_defaults(configuration: Configuration, model: ModelFacts) -> bool:
+    """Return True if every Boolean and enum parameter has its default."""
+    return model.defaults.items() <= configuration.items()
 
 
 def list_configurations(configurations: Sequence[Configuration], model: ModelFacts) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.analyses.suite.checks import PropertyCheck
-from quorate.analyses.suite.claims import ASSERTION, Evidence, SuiteClaim
+from quorate.analyses.suite.claims import ASSERTION, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -59,7 +59,7 @@ def summarize(
         if invariants := [_describe_vacuous(item) for item in vacuous if item.suite is suite]:
             remarks.append(f"Cannot fail in any configuration{where}: {', '.join(invariants)}")
         if violations := _known_violations(own):
-            remarks.append(f"Known violation{'s' if violations[1:] else ''}{where}: {', '.join(violations)}")
+            remarks.append(f"Known violation{'s' if violations[1:] else ''}{where}: {'; '.join(violations)}")
         if scenarios := _bounded_scenarios(own):
             remarks.append(f"Forbidden within the bounds{where}: {', '.join(dict.fromkeys(scenarios))}")
         if topics := _not_checked(correct):
@@ -85,7 +85,7 @@ def _collect_evidence(outcomes: Sequence[CheckOutcome]) -> list[PropertyEvidence
 def _is_listed(evidence: PropertyEvidence) -> bool:
     highlights = [outcome.check.origin.highlight for outcome, _ in evidence.findings]
     claim = evidence.claims[0]
-    if evidence.strongest is Evidence.VIOLATED or any(
+    if evidence.strongest is EvidenceKind.VIOLATED or any(
         claim.property_name in names or evidence.name in names for names in highlights
     ):
         return True
@@ -99,7 +99,9 @@ def _is_represented_by(evidence: PropertyEvidence, base: PropertyEvidence) -> bo
     if evidence.claims[0].subject != base.claims[0].subject:
         return False
     # A write to an added variable can turn a stuttering step into one that counts for fairness.
-    if evidence.claims[0].kind in TEMPORAL_KINDS and set(evidence.model.variables) - set(base.model.variables):
+    if evidence.claims[0].kind in TEMPORAL_KINDS and set(evidence.model.variable_names) - set(
+        base.model.variable_names
+    ):
         return False
     is_stronger = BY_WEIGHT.index(evidence.strongest) > BY_WEIGHT.index(base.strongest)
     return not is_stronger and (evidence.is_settled or not base.is_settled)
@@ -111,7 +113,7 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     lines_per_property = Counter(item.name for item in evidence)
     groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
     for item in evidence:
-        has_own_row = item.name in item.check.origin.highlight or item.strongest is Evidence.VIOLATED
+        has_own_row = item.name in item.check.origin.highlight or item.strongest is EvidenceKind.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
         groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
     for (label, _, verdict, style, assumptions), (first, *others) in groups.items():
@@ -153,21 +155,28 @@ def _known_violations(outcomes: Sequence[CheckOutcome]) -> list[str]:
     for outcome in outcomes:
         if not (outcome.check.is_known_violation and outcome.is_expected_violation and outcome.counterexample):
             continue
-        for claim in (claim for claim in outcome.claims if claim.evidence is Evidence.VIOLATED):
+        assert outcome.model is not None
+        for claim in (claim for claim in outcome.claims if claim.evidence is EvidenceKind.VIOLATED):
             name = violation_name(outcome.counterexample) if claim.kind == "fault" else claim.property_name
-            phrases.append(name + _distinguish(claim, passing))
+            phrases.append(name + _distinguish(claim, outcome.model, passing))
     return list(dict.fromkeys(phrases))
 
 
-def _distinguish(violation: SuiteClaim, passing: Sequence[SuiteClaim]) -> str:
-    """Name the parameters in which a violation differs from the nearest configuration in which its property holds."""
+def _distinguish(violation: SuiteClaim, model: ModelFacts, passing: Sequence[SuiteClaim]) -> str:
+    """Name a violation's non-default options, and how it differs from the nearest configuration without it."""
+    values = violation.scope.fixed
     differences = [
-        [f"{name}={value}" for name, value in violation.scope.fixed.items() if claim.scope.fixed.get(name) != value]
+        [name for name in values if claim.scope.fixed.get(name) != values[name]]
         for claim in passing
         if claim.property_name == violation.property_name
     ]
     nearest = min(differences, key=len, default=[])
-    return f" with {join_names(nearest)}" if nearest else ""
+    shown = [
+        f"{name}={value}"
+        for name, value in values.items()
+        if name in nearest or value != model.defaults.get(name, value)
+    ]
+    return f" with {join_names(shown)}" if shown else ""
 
 
 def _bounded_scenarios(outcomes: Sequence[CheckOutcome]) -> list[str]:
@@ -176,7 +185,7 @@ def _bounded_scenarios(outcomes: Sequence[CheckOutcome]) -> list[str]:
         f'"{outcome.check.title or claim.subject.name}"'
         for outcome in outcomes
         for claim in outcome.claims
-        if claim.evidence is Evidence.FORBIDDEN and claim.scope.bounds and not outcome.problems
+        if claim.evidence is EvidenceKind.FORBIDDEN and claim.scope.bounds and not outcome.problems
     ]
 
 

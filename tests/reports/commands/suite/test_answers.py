@@ -9,16 +9,8 @@ from pathlib import Path
 import pytest
 
 from quorate.analyses.suite.config import read_suite
-from quorate.analyses.suite.model_facts import describe_model
-from quorate.analyses.suite.outcome import build_outcome
 from quorate.analyses.suite.runner import run_check
 from quorate.data.errors import Exit
-from quorate.data.proof_results import ProofResult
-from quorate.data.proof_scope import ParameterRange, ProofScope
-from quorate.data.results import PropertyResult, PropertyResults
-from quorate.data.verdict import FairAction, Proved
-from quorate.language.loading.finder import find_model
-from quorate_reports.commands.suite.summary import summarize
 
 MODEL = '''\
 from quorate import Bool, Map, Model, Node, Param, action, invariant, require
@@ -256,16 +248,17 @@ def test_proof_requires_only_the_defaults_of_omitted_parameters(run_suite, quora
     assert outcome.check.command == "quorate prove room.py:Room -p guests=2"
 
 
+@pytest.mark.slow
 def test_summary_of_a_liveness_proof(run_suite):
-    Path("quorate.toml").write_text(PROOF)
-    suite = read_suite(Path("quorate.toml"))
-    scope = ProofScope(free=(ParameterRange("guests", 1, None, is_node_count=True),))
-    item = PropertyResult("gets_in", "leads_to", Proved(), fairness=(FairAction("enter", "strong"),))
-    result = ProofResult("Room", {}, ("guests",), Proved(), PropertyResults([item]), (), 0.0, scope=scope)
-    (entry,) = suite.checks
-    summary = summarize([suite], [build_outcome(entry, result, None, describe_model(entry, find_model(entry.spec)()))])
-    assert [(row.verdict, row.assumptions) for row in summary.rows] == [("proved for any size", "strong fairness")]
-    assert summary.remarks == ()
+    Path("quorate.toml").write_text(PROOF + 'properties = ["is_used"]')
+    edit("@action(g=Guest)\n    def enter", '@action(g=Guest, fair="strong")\n    def enter')
+    edit("action, invariant", "action, eventually, invariant")
+    edit(
+        "    @invariant", "    @eventually\n    def is_used(self):\n        return not self.is_free()\n\n    @invariant"
+    )
+    result = run_suite()
+    assert ["Room is_used", "proved for any size", "strong fairness"] in columns(result.out)
+    assert "Not checked" not in result.out
 
 
 @pytest.mark.parametrize(

@@ -116,7 +116,7 @@ def test_big_checks_run_on_request_and_are_marked(run):
 
 @pytest.mark.slow
 def test_baseline_difference_fails_test(run, quorate):
-    assert quorate("test", "--workers", "1", "--update").code != 0
+    assert quorate("test", "--workers", "1", "--update", "--only", "*limit=2").code == 0
     text = Path("counting.py").read_text()
     Path("counting.py").write_text(text.replace("self.x < self.limit", "self.x < self.limit - 1"))
     _, outcomes, out = run("quorate.toml")
@@ -209,3 +209,14 @@ def test_conformance_tests_are_ordinary_pytest_items(run):
     assert "test_real.py::test_counting: reset" in out
     _, selected, _ = run("test_real.py", "-k", "forbidden and after")
     assert [*selected] == ["test_code[count() forbidden after count()]"]
+
+
+@pytest.mark.slow
+def test_lost_claims_fail_tests(run, quorate):
+    search = '[[check]]\nname = "search"\nmodel = "counting.py:Counter"\n'
+    Path("quorate.toml").write_text(search + '[[check]]\nmodel = "counting.py:Counter"\nallow = "count"')
+    assert quorate("test", "--workers", "1", "--update").code == 0
+    Path("quorate.toml").write_text(search)
+    Path("counting.py").write_text(MODEL.replace("!= 5", "!= 6"))
+    _, outcomes, _ = run("quorate.toml")
+    assert outcomes == {"search": "failure", "baseline": "failure"}

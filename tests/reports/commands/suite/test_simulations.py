@@ -48,7 +48,7 @@ def run_suite(quorate, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_clean_walks_are_reported_as_sampled_and_have_no_baseline(run_suite):
+def test_clean_walks_are_reported_and_recorded_as_sampled(run_suite):
     alone = run_suite(SHORT_WALKS, "-v")
     assert alone.code == Exit.HOLDS
     assert "but the behavior was only sampled" in alone.out
@@ -57,7 +57,7 @@ def test_clean_walks_are_reported_as_sampled_and_have_no_baseline(run_suite):
     assert "inconclusive" not in alone.out
     assert "sampled with size=20" in Path("quorate-out/test-report.html").read_text()
     assert "holds with size=3; sampled with size=20" in run_suite(SEARCH + SHORT_WALKS, "--update").out
-    assert "simulate" not in Path("quorate.lock").read_text()
+    assert 'evidence = "sampled"' in Path("quorate.lock").read_text()
     report = json.loads(run_suite(SEARCH + SHORT_WALKS, "--format", "json").out)
     assert (report["exit_code"], report["new"], report["stale"]) == (0, [], [])
     assert report["checks"][1]["walks"] == {"seed": 7, "count": 50, "longest": 8}
@@ -114,4 +114,4 @@ def test_copy_of_a_protocol_keeps_its_simulations(tmp_path, monkeypatch):
     files = {str(name): text for name, text in protocol_copy.protocol_files("gossip").items()}
     path.write_text(files["quorate.toml"])
     (copied,) = read_suite(path).checks
-    assert (copied.engine, copied.sampling) == ("simulate", shipped.sampling)
+    assert (copied.walks, copied.depth, copied.seed) == (shipped.walks, shipped.depth, shipped.seed)

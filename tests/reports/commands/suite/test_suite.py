@@ -270,7 +270,7 @@ def test_saved_trace_fails_suite_while_it_reproduces(suite, verify, quorate):
 def test_fresh_baseline_matches_and_is_stable(suite, verify):
     assert verify("--update")[0] == 0
     written = Path("quorate.lock").read_text()
-    assert len(tomllib.loads(written)["check"]) == 4
+    assert len(tomllib.loads(written)["check"]) == 5
     code, report = verify()
     assert (code, report["stale"], report["new"]) == (0, [], [])
     verify("--update")
@@ -322,7 +322,7 @@ def test_corrupt_baseline_is_rejected_with_hint(suite, verify, quorate, text):
     assert result.code == Exit.USAGE
     assert "--update" in result.err
     assert verify("--update")[0] == 0
-    assert len(read_baseline(Path("quorate.lock"))) == 4
+    assert len(read_baseline(Path("quorate.lock")).records) == 5
 
 
 FACTS = BaselineCounts(
@@ -374,9 +374,10 @@ def test_message_for_each_kind_of_baseline_difference(changed, words):
 def test_identical_baselines_have_no_differences(suite, verify):
     assert compare_with_baseline(FACTS, FACTS) == ()
     verify("--update")
-    baseline = read_baseline(Path("quorate.lock"))
-    assert len(baseline) == 4
-    assert all(compare_with_baseline(counts, counts) == () for counts in baseline.values())
+    baseline = read_baseline(Path("quorate.lock")).records
+    searches = [record.counts for record in baseline.values() if record.counts]
+    assert len(searches) == 4
+    assert all(compare_with_baseline(counts, counts) == () for counts in searches)
 
 
 # -- output formats
@@ -580,8 +581,9 @@ def test_same_named_checks_have_separate_results(alike, quorate, workers, text, 
     assert [case.find("failure") is None for case in cases] == good
 
     quorate("test", "--workers", workers, "--update")
-    baseline = read_baseline(Path("quorate.lock"))
-    assert {name: counts.verdict for name, counts in baseline.items()} == dict(zip(names, verdicts, strict=True))
+    baseline = read_baseline(Path("quorate.lock")).records
+    recorded = {name: record.counts.verdict for name, record in baseline.items()}
+    assert recorded == (dict(zip(names, verdicts, strict=True)) if all(good) else {})
     rerun = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
     assert [check["differences"] for check in rerun["checks"]] == [[]] * len(names)
     assert not rerun["stale"]

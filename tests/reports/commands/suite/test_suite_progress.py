@@ -5,7 +5,7 @@ import io
 import pytest
 from rich.console import Console
 
-from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.scheduler import run_checks
 from quorate.data.errors import Exit
@@ -20,7 +20,7 @@ def page_on(stream, *, is_terminal):
 
 
 def ended(name, *, is_good=True):
-    return CheckOutcome(SuiteCheck(name), "holds", Exit.HOLDS, 1.0, problems=() if is_good else ("not so",))
+    return CheckOutcome(SearchCheck(name), "holds", Exit.HOLDS, 1.0, problems=() if is_good else ("not so",))
 
 
 def rows(table):
@@ -90,7 +90,7 @@ def test_non_terminal_gets_one_line_per_finished_check():
 @pytest.mark.parametrize("workers", [1, 2])
 def test_check_start_is_reported_before_its_outcome(workers):
     events, names = [], ["lock-server", "lock-server -p clients=2"]
-    entries = [SuiteCheck("lock-server"), SuiteCheck("lock-server", {"clients": "2"})]
+    entries = [SearchCheck("lock-server"), SearchCheck("lock-server", parameters={"clients": "2"})]
     for outcome in run_checks(entries, workers, lambda: False, lambda name, progress: events.append((name, progress))):
         assert (outcome.check.name, None) in events
     assert {name for name, progress in events if progress is None} == set(names)

@@ -30,8 +30,7 @@ def assertion_fingerprints(source: ModelSource) -> list[Fingerprinted]:
         source.fingerprint(
             f"the assertion {_assertion_text(statement)} in {function.__name__}", CodeSlice(function, (statement,))
         )
-        for function, statement in source.step_statements
-        if isinstance(statement, ast.Assert)
+        for function, statement in source.find_statements(lambda _, node: isinstance(node, ast.Assert))
     ]
 
 
@@ -42,14 +41,16 @@ def bound_fingerprints(
     metadata = source.model._meta
     lines = {bound.span.line for bound in restricting or () if bound.span is not None}
     conditions = {bound.condition for bound in restricting or ()}
+
+    def is_bound(function: FunctionType, statement: ast.stmt) -> bool:
+        if within not in source.callees(function, statement):
+            return False
+        return restricting is None or any(statement.lineno <= line <= (statement.end_lineno or line) for line in lines)
+
     bounds = []
-    for function, statement in source.step_statements:
-        is_used = restricting is None or any(
-            statement.lineno <= line <= (statement.end_lineno or line) for line in lines
-        )
-        if is_used and _is_bound(source, function, statement):
-            name = f"the bound {ast.unparse(statement)} in {function.__name__}"
-            bounds.append(source.fingerprint(name, (function.__name__, CodeSlice(function, (statement,)))))
+    for function, statement in source.find_statements(is_bound):
+        name = f"the bound {ast.unparse(statement)} in {function.__name__}"
+        bounds.append(source.fingerprint(name, (function.__name__, CodeSlice(function, (statement,)))))
     for constraint in metadata.constraints():
         if restricting is None or constraint.name in conditions:
             bounds.append(source.fingerprint(f"the constraint {constraint.name}", constraint))
@@ -61,11 +62,10 @@ def bound_fingerprints(
     return tuple(bounds) or (Fingerprinted.of_text("a bound"),)
 
 
-def _is_bound(source: ModelSource, function: FunctionType, statement: ast.stmt) -> bool:
-    if not isinstance(statement, ast.Expr) or not isinstance(statement.value, ast.Call):
-        return False
-    return within in source.calls.callees(statement.value.func, function)
-
-
-def _assertion_text(statement: ast.Assert) -> str:
-    return ast.unparse(statement.msg) if isinstance(statement.msg, ast.Constant) else f"`{ast.unparse(statement.test)}`"
+def _assertion_text(statement: ast.stmt) -> str:
+    match statement:
+        case ast.Assert(msg=ast.Constant(message)):
+            return repr(message)
+        case ast.Assert(test):
+            return f"`{ast.unparse(test)}`"
+    return f"`{ast.unparse(statement)}`"

@@ -11,9 +11,10 @@ import enum
 import functools
 import itertools
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from fractions import Fraction
+from pathlib import PurePath
 from types import BuiltinFunctionType, EllipsisType, FunctionType, MethodType
 from typing import Any
 
@@ -24,7 +25,7 @@ from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import join_names
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.call_graph import CallGraph, function_tree, method_function
-from quorate.language.declarations import Declaration, Record
+from quorate.language.declarations import Bool, Declaration, Members, Record
 from quorate.language.history.effects import history_variables, written_variable
 from quorate.language.linearizability import Linearizability
 from quorate.language.loading.importer import is_user_file
@@ -37,6 +38,8 @@ from quorate.language.source.parse_cache import parse_file
 from quorate.language.transform.generated_functions import generated_tree
 from quorate.language.types import Compound, NodeValue, Type
 
+MAX_ATTRIBUTE_DEPTH = 16
+"""A limit for objects whose attributes create new objects without end."""
 DECLARATION_FIELDS = (
     *("lo", "hi", "members", "n", "of", "fields", "options", "key_type", "value_type", "element", "max_len"),
     *("messages", "order", "form", "loss", "capacity", "late", "slots", "plus", "offset", "init", "durable"),
@@ -61,13 +64,15 @@ class ModelSource:
         declared = model._declarations(Declaration)
         self.variables = [name for name, declaration in declared.items() if declaration.is_variable]
         self.calls = CallGraph(type(model), is_conservative=True)
-        self.history = history_variables(type(model))
         self.type_names = set(declared)
         self.field_names = {
             name for record in declared.values() if isinstance(record, Record) for name in record.fields
         }
         self._syntax: dict[FunctionType | CodeSlice, CanonicalSyntax] = {}
         self.tree = functools.cache(_find_tree)
+        self.callees = functools.cache(self._find_callees)
+        self._changes_state = functools.cache(self._may_change_state)
+        self._written = functools.cache(self._find_written)
 
     def fingerprint(self, name: str, value: Any) -> Fingerprinted:
         """Return the fingerprint of functions, slices, declarations and constants, which may be nested in tuples."""
@@ -78,7 +83,7 @@ class ModelSource:
     @functools.cached_property
     def step_statements(self) -> list[tuple[FunctionType, ast.stmt]]:
         """The statements of the actions and of their helpers."""
-        description = _Description(self, follows_history=False)
+        description = _Description(self, follows_monitors=False)
         description.lines([action.body for action in self.model._meta.actions])
         trees = [(code, self.tree(code)) for code in description.code if isinstance(code, FunctionType)]
         return [(code, node) for code, tree in trees if tree for node in ast.walk(tree) if isinstance(node, ast.stmt)]
@@ -107,34 +112,76 @@ class ModelSource:
             assert tree is not None
             if isinstance(code, CodeSlice):
                 tree = slice_function(tree, code.statements)
-            self._syntax[code] = CanonicalSyntax(function, tree, self.variables)
+            self._syntax[code] = CanonicalSyntax(function, tree, self.variables, self.field_names)
         return self._syntax[code]
 
-    def member(self, name: str, *, may_be_method: bool = True) -> list[Any]:
-        """Return the model's definition of an attribute, followed by the inherited ones that `super()` may reach."""
+    def member(self, name: str, *, may_be_method: bool = True, is_inherited: bool = False) -> list[Any]:
+        """Return the model's definition of an attribute, or all those that `super()` may reach if it `is_inherited`."""
         definitions = [vars(cls)[name] for cls in self.classes if name in vars(cls)]
+        if is_inherited:
+            return definitions
         if not definitions or method_function(definitions[0]) is None:
             return definitions[:1]
         # In `promise.vote`, the field has nothing to do with a method `vote`.
         is_field = name in self.field_names and not may_be_method and not isinstance(definitions[0], property)
-        return [] if is_field else definitions
+        return [] if is_field else definitions[:1]
+
+    @functools.cached_property
+    def monitors(self) -> set[str]:
+        """The variables whose updates belong to the properties: history, and flags that no step reads.
+
+        A search does not notice if such an update is weakened.
+        """
+        trees = [node for _, node in self.step_statements if isinstance(node, ast.FunctionDef)]
+        attributes = [node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Attribute)]
+        read = {node.attr for node in attributes if isinstance(node.ctx, ast.Load)}
+        flags = {name for name in self.variables if isinstance(self.member(name)[0], Bool) and name not in read}
+        return flags | history_variables(type(self.model))
 
     def updates_of(self, variable: str) -> list[CodeSlice]:
         """Return the statements that write a variable, ordered by the names of their functions."""
         writes: dict[FunctionType, list[ast.stmt]] = {}
-        for function, statement in self.step_statements:
-            is_simple = not isinstance(statement, ast.FunctionDef | ast.If | ast.For | ast.While | ast.Match)
-            if is_simple and variable in map(written_variable, ast.walk(statement)):
-                writes.setdefault(function, []).append(statement)
+        for function, statement in self.find_statements(lambda _, node: variable in self._written(node)):
+            writes.setdefault(function, []).append(statement)
         return [CodeSlice(function, tuple(writes[function])) for function in sorted(writes, key=lambda f: f.__name__)]
+
+    def find_statements(self, matches: Callable[[FunctionType, ast.stmt], bool]) -> list[tuple[FunctionType, ast.stmt]]:
+        """Return the simple statements of the steps that match, and the calls of helpers that only wrap them.
+
+        A helper such as `check(condition)` gets its meaning from its callers. One that changes the state does not.
+        """
+        simple = [
+            (function, node)
+            for function, node in self.step_statements
+            if not hasattr(node, "body") and not isinstance(node, ast.Match)
+        ]
+        selected = [pair for pair in simple if matches(*pair)]
+        for helper, _ in selected:  # the list grows
+            if not self._changes_state(helper):
+                selected += [pair for pair in simple if helper in self.callees(*pair) and pair not in selected]
+        return selected
+
+    def _find_callees(self, function: FunctionType, statement: ast.stmt) -> list[FunctionType]:
+        """Return the functions that a statement may call for their effect."""
+        match statement:
+            case ast.Expr(ast.Call(callee)):
+                return self.calls.callees(callee, function)
+        return []
+
+    def _may_change_state(self, function: FunctionType) -> bool:
+        trees = filter(None, map(self.tree, self.calls.reachable([function])))
+        return any(self._written(tree) - self.monitors for tree in trees)
+
+    def _find_written(self, root: ast.AST) -> set[str]:
+        return set(self.variables).intersection(map(written_variable, ast.walk(root)))
 
 
 class _Description:
     """The text that one fingerprint hashes. Code, objects and state variables are numbered in order of discovery."""
 
-    def __init__(self, source: ModelSource, *, follows_history: bool = True) -> None:
+    def __init__(self, source: ModelSource, *, follows_monitors: bool = True) -> None:
         self.source = source
-        self.follows_history = follows_history
+        self.follows_monitors = follows_monitors
         self.code: list[FunctionType | CodeSlice] = []
         self.variables: list[str] = []
         self.objects: list[Any] = []
@@ -145,7 +192,7 @@ class _Description:
         lines = [self._describe(value)]
         described_code = 0
         described_attributes: set[tuple[int, str]] = set()
-        while True:
+        for _ in range(MAX_ATTRIBUTE_DEPTH):
             for code in itertools.islice(self.code, described_code, None):  # the list grows
                 lines += self._describe_code(self.source.syntax(code))
             described_code = len(self.code)
@@ -153,22 +200,26 @@ class _Description:
             pairs = itertools.product(range(len(self.objects)), self.attributes)
             pending = [pair for pair in pairs if pair not in described_attributes]
             if not pending:
-                return [*lines, *self._describe_keywords()]
+                break
             described_attributes.update(pending)
             for number, name in pending:
                 if _has_own_attribute(self.objects[number], name):
                     lines.append(f"{number}.{name} = {self._describe(getattr(self.objects[number], name))}")
+        return [*lines, *self._describe_keywords()]
 
     def _describe_code(self, syntax: CanonicalSyntax) -> list[str]:
         self.attributes |= syntax.attributes
         self.keywords |= {name for callee, name in syntax.keywords if callee not in self.source.type_names}
         lines = [syntax.text, self._describe(syntax.values), *map(self._describe_variable, syntax.variables)]
         for name, may_be_method in syntax.members.items():
-            if name in self.source.history:
+            if name in self.source.variables and name not in self.source.field_names:
                 lines.append(self._describe_variable(name))
             elif name not in self.source.variables:
                 lines += [
-                    f"{name} = {self._describe(item)}" for item in self.source.member(name, may_be_method=may_be_method)
+                    f"{name} = {self._describe(item)}"
+                    for item in self.source.member(
+                        name, may_be_method=may_be_method, is_inherited=name in syntax.inherited
+                    )
                 ]
         return lines
 
@@ -183,10 +234,11 @@ class _Description:
         if name in self.variables:
             return f"${self.variables.index(name)}"
         self.variables.append(name)
-        if name not in self.source.history or not self.follows_history:
-            return "$"
-        # A history variable is part of the property, and no search would notice a change in its updates.
-        return "$" + self._describe((self.source.member(name)[0].init, self.source.updates_of(name)))
+        [declaration] = self.source.member(name)
+        parts = list(_observable_types(declaration))
+        if self.follows_monitors and name in self.source.monitors:
+            parts += [declaration.init, self.source.updates_of(name)]
+        return "$" + self._describe(parts)
 
     def _describe(self, value: Any) -> str:
         match value:
@@ -199,11 +251,13 @@ class _Description:
             case enum.EnumMeta():
                 return f"enum{self._describe(dict(value.__members__))}"
             case tuple() | list():
-                return f"{getattr(value, '_fields', '')}({', '.join(map(self._describe, value))})"
+                # A named tuple also has attributes.
+                owner = "" if type(value) in (tuple, list) else self._describe_object(value)
+                return f"{owner}({', '.join(map(self._describe, value))})"
             case Mapping():
                 return f"map{self._describe(list(value.items()))}"
             case set() | frozenset():
-                return f"set{self._describe(sorted(value, key=repr))}"
+                return f"set{self._describe(sorted(value, key=_sort_key))}"
             case FunctionType() | CodeSlice():
                 return self._describe_function(value)
             case staticmethod() | classmethod():
@@ -227,7 +281,9 @@ class _Description:
                 return value.function.__name__ + self._describe((value.left, value.right))
             case Declaration():
                 fields = {name: vars(value)[name] for name in DECLARATION_FIELDS if name in vars(value)}
-                return type(value).__name__ + self._describe(fields)
+                # `isinstance` tells records with equal fields apart.
+                name = value.name if isinstance(value, Record) and not value.is_variable else None
+                return type(value).__name__ + self._describe((name, fields))
             case ActionDeclaration():
                 return self._describe((value.body, value.message, dict(value.arguments), dict(value.contents)))
             case Property():
@@ -239,8 +295,10 @@ class _Description:
             case NodeValue() | Compound():
                 return repr(value)
         if dataclasses.is_dataclass(value) and not isinstance(value, type):
+            # `==` reads every field. A text or a path often names the machine, so it counts only if it is read by name.
+            values = [getattr(value, part.name) for part in dataclasses.fields(value)]
             return self._describe_object(value) + self._describe(
-                [getattr(value, part.name) for part in dataclasses.fields(value)]
+                [item for item in values if not isinstance(item, str | PurePath)]
             )
         return self._describe_object(value)
 
@@ -251,7 +309,7 @@ class _Description:
             [atom.__code__.co_varnames.index(name) if name in atom.__code__.co_varnames else None for name in names]
             for atom in prop.conditions
         ]
-        parts = [prop.kind, prop.predicate, prop.formula, [kind for _, kind in prop.each], positions]
+        parts: list[Any] = [prop.kind, prop.predicate, prop.formula, [kind for _, kind in prop.each], positions]
         if isinstance(prop, Linearizability):
             parts += [prop.sequential, self.source.member("_apply")]
         if isinstance(prop, Refinement):
@@ -274,10 +332,31 @@ class _Description:
         return f"object {next(number for number, known in enumerate(self.objects) if value is known)}"
 
 
+def _observable_types(part: Any) -> Iterator[Any]:
+    """Yield the parts of a variable's type that affect code that reads it: the keys of maps, and numeric enums."""
+    match part:
+        case Members() if issubclass(part.members, int):
+            yield part.members
+        case Declaration():
+            yield from filter(None, [vars(part).get("key_type")])
+            yield from _observable_types([vars(part).get(name) for name in DECLARATION_FIELDS])
+        case dict() | list() | tuple():
+            for item in part.values() if isinstance(part, dict) else part:
+                yield from _observable_types(item)
+
+
+def _sort_key(value: Any) -> str:
+    """Return a text that does not depend on the order in which nested sets iterate."""
+    if isinstance(value, frozenset):
+        return repr(sorted(map(_sort_key, value)))
+    return repr(list(map(_sort_key, value))) if isinstance(value, tuple) else repr(value)
+
+
 def _has_own_attribute(owner: Any, name: str) -> bool:
     # Enum members expose their siblings as attributes only in some Python versions.
     is_sibling = isinstance(owner, enum.Enum) and name in type(owner).__members__
-    return not is_sibling and hasattr(owner, name)
+    is_tuple_method = isinstance(owner, tuple) and isinstance(getattr(owner, name, None), BuiltinFunctionType)
+    return not is_sibling and not is_tuple_method and hasattr(owner, name)
 
 
 def _is_library_code(function: FunctionType) -> bool:

@@ -19,9 +19,13 @@ from quorate.language.enabled import MUTATING_METHODS
 from quorate.language.history.effects import written_variable
 from quorate.language.model import Model, user_classes
 from quorate.language.networks import Network
+from quorate.language.parameter_assumptions import Assume
 from quorate.language.properties.base import Property
+from quorate.language.versions import Version
 
 METADATA = ("properties", "lemmas", "expected", "idea")
+RESTRICTING = (ActionDeclaration, Assume, Network, Version)
+"""The declarations that can add or prune steps, or narrow a proof."""
 
 
 def only_observes(model: type[Model], base: type[Model]) -> bool:
@@ -52,7 +56,7 @@ class _ObserverAnalysis:
             return not isinstance(member, FunctionType)
         if not hasattr(self.base, name):
             is_constraint = isinstance(member, Property) and member.kind == "constraint"
-            return not (is_constraint or name == "fairness" or isinstance(member, ActionDeclaration | Network))
+            return not (is_constraint or name == "fairness" or isinstance(member, RESTRICTING))
         if isinstance(member, FunctionType):
             return self._wraps_inherited(name, member)
         return member is inspect.getattr_static(self.base, name)

@@ -7,7 +7,7 @@ import copy
 from collections.abc import Collection, Iterator
 from typing import Any
 
-from quorate.compiler.source import assigned_names
+from quorate.compiler.source import COMPREHENSIONS, assigned_names
 from quorate.language.enabled import MUTATING_METHODS
 
 BLOCKS = ("body", "orelse", "cases")
@@ -21,11 +21,22 @@ def slice_function(tree: ast.FunctionDef, targets: Collection[ast.stmt]) -> ast.
     kept = {*targets, *(jump for jump in jumps if jump.lineno < last_line)}
     while True:
         sliced: ast.FunctionDef = _prune(tree, kept)
-        read = {node.id for part in sliced.body for node in ast.walk(part) if isinstance(node, ast.Name)}
+        read = {name for statement in sliced.body for name in _free_names(statement)}
         needed = {statement for statement in statements if read.intersection(_written_locals(statement))}
         if needed <= kept:
             return sliced
         kept |= needed
+
+
+def _free_names(node: ast.AST) -> set[str]:
+    """Return the names in a node, without those that its comprehensions bind."""
+    if isinstance(node, ast.Name):
+        return {node.id}
+    names = {name for child in ast.iter_child_nodes(node) for name in _free_names(child)}
+    if isinstance(node, COMPREHENSIONS):
+        bound = {name for loop in node.generators for name in _free_names(loop.target)}
+        return (names - bound) | _free_names(node.generators[0].iter)
+    return names
 
 
 def _prune(node: Any, kept: Collection[ast.AST]) -> Any:

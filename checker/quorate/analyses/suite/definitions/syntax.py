@@ -21,17 +21,22 @@ class CanonicalSyntax:
     `values` has the value of each global, and `variables` the name of each state variable, in order of occurrence.
     """
 
-    def __init__(self, function: FunctionType, tree: ast.FunctionDef, state: Collection[str]) -> None:
+    def __init__(
+        self, function: FunctionType, tree: ast.FunctionDef, state: Collection[str], fields: Collection[str]
+    ) -> None:
         self.values: list[Any] = [function.__defaults__, list((function.__kwdefaults__ or {}).values())]
         self.variables: list[str] = []
         self.attributes: dict[str, None] = {}
         """The names of all other attributes."""
         self.members: dict[str, bool] = {}
         """The attributes that may belong to the model, each with True if it may be used as a method."""
+        self.inherited: set[str] = set()
+        """The members that are read from `super()`."""
         self.keywords: list[tuple[str, str]] = []
         """The callee and the name of each keyword argument."""
         self.parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
         self._state = state
+        self._fields = fields
         self._globals = ChainMap(_closure_values(function), function.__globals__)
         self._callables = _callable_nodes(tree)
         self._numbers: dict[object, int] = {}
@@ -87,7 +92,11 @@ class CanonicalSyntax:
         owner = self._dump(node.value, binders)
         owner_name = node.value.id if isinstance(node.value, ast.Name) else None
         self.attributes[node.attr] = None
-        if node.attr in self._state and owner_name in self.parameters:
+        if isinstance(node.value, ast.Call) and _last_name(node.value.func) == "super":
+            self.inherited.add(node.attr)
+        # In a method, `m.term` is a message's field even if the model has a variable `term`.
+        is_field = node.attr in self._fields and "self" in self.parameters and owner_name != "self"
+        if node.attr in self._state and owner_name in self.parameters and not is_field:
             self.variables.append(node.attr)
             return f"{owner}.$"
         if owner != "@" and not isinstance(node.value, ast.Attribute):
