@@ -10,6 +10,7 @@ import pytest
 from quorate import with_faults
 from quorate.analyses import corrections
 from quorate.analyses.corrections import CORRECTIONS, Correction, correction_names
+from quorate.analyses.suite.baseline import read_baseline
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 
@@ -112,7 +113,7 @@ def test_baseline_names_a_correction_until_it_is_updated(quorate):
     assert "timers of crashed nodes" in with_crashes
     assert "timers of crashed nodes" in " ".join(quorate("test", "crashes", "--workers", 1).out.split())
     quorate("test", "crashes", "--workers", 1, "--update")
-    assert "version = 4" in Path("crashes/quorate.lock").read_text()
+    assert "corrections = " in Path("crashes/quorate.lock").read_text()
     edit("watchdog.py", "self.beat[s] = 1", "self.beat[s] = 2")
     assert upgrade_notes() == [None, None]
 
@@ -120,4 +121,7 @@ def test_baseline_names_a_correction_until_it_is_updated(quorate):
 @pytest.mark.slow
 def test_partial_update_keeps_the_age_of_other_entries(quorate):
     quorate("test", "--workers", 1, "--update", "--only", "lock*")
-    assert Path("quorate.lock").read_text() == (PROJECT / "quorate.lock").read_text()
+    before = read_baseline(PROJECT / "quorate.lock").records
+    after = read_baseline(Path("quorate.lock")).records
+    assert {name: replace(record, claims=None, variables=()) for name, record in after.items()} == before
+    assert all((record.claims is not None) == name.startswith("lock") for name, record in after.items())
