@@ -134,11 +134,13 @@ class PropertyEvidence:
             words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
         else:
             words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
-            options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else "with the listed options"
+            options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else ""
             words += ["and" if options and integers.fixed else "", options]
         is_weaker = self._is_lost and not integers.is_any_size
         failures = {kind for scope in self._proofs for kind in scope.possible_failures}
         caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
+        if len(self._options) > MAX_OPTIONS_WIDTH:
+            caveats += ", with the listed options"
         return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
 
     @property
