@@ -6,8 +6,8 @@ import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
+from quorate import Node, Param, Party
 from quorate.analyses.suite.checks import ProofCheck, SearchCheck, SuiteCheck
-from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.nouns import is_abbreviation, plural_node_noun, pluralize
@@ -58,9 +58,11 @@ def _searched(searches: Sequence[SuiteCheck]) -> str:
     has_liveness = False
     for check in searches:
         instance = check.load_instance()
-        facts = describe_model(check, instance)
-        if facts.nodes is not None:
-            sizes.setdefault(facts.nodes, set()).add(facts.values[facts.nodes])
+        for name, node in instance._declared.items():
+            if isinstance(node, Node) and not isinstance(node, Party):
+                sizes.setdefault(str(node.n) if isinstance(node.n, Param) else name, set()).add(
+                    len(getattr(instance, name))
+                )
         properties = instance._meta.model_properties()
         liveness = {prop.name.partition("(")[0] for prop in properties if prop.kind in LIVENESS_KINDS}
         has_liveness |= bool(liveness.intersection(check.properties or liveness))
