@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any
 
 import quorate
 from quorate.analyses.prove.defaults import free_parameters
-from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.data.errors import Exit, ParameterError, UsageError, did_you_mean
 from quorate.data.proof_results import ProofResult, SkippedProperty
 from quorate.data.quantities import parse_count, parse_seconds
@@ -184,6 +183,9 @@ class ProveCommand:
     # -- modes
 
     def _run_induction(self, instance: Model, reproduce: str) -> int:
+        # Imported lazily because it loads z3, which `--help` does not need.
+        from quorate.analyses.prove.prove import prove_with_defaults
+
         result: ProofResult = self._run_with_progress(
             prove_with_defaults,
             instance,

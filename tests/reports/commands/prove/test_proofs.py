@@ -233,7 +233,7 @@ def test_quiet_proof_prints_one_line(quorate, pairs):
 
 def test_options_are_forwarded_to_prove(quorate, pairs, proving, monkeypatch):
     seen = {}
-    monkeypatch.setattr(library, "prove", lambda model, **options: seen.update(options) or proving)
+    monkeypatch.setattr("quorate.analyses.prove.prove.prove", lambda model, **options: seen.update(options) or proving)
     times = ["--query-time", "5s", "--max-time", "2m", "--workers", "3", "--k", "2"]
     quorate("prove", f"{pairs}:Pair", "--without", "small", "-p", "top=any", *times, "--only", "full")
     assert {name: seen[name] for name in seen if name not in ("on_progress", "interrupted")} == {
