@@ -79,7 +79,7 @@ test-slow: $(DEV)
 test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
-# The shards of the full tier. Each takes at most 30 minutes on two cores, and `others` has all remaining tests.
+# The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
 SHARDS := checker conformance models suites raft-full planted others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance

@@ -59,14 +59,25 @@ stage_slow() {
     make test-slow TESTS="${elsewhere[*]/#/--ignore=}"
 }
 
+# .ci/run starts these installations early, while a core is idle. A stage waits for its own, and repeats a failed one.
+prepare_newest() {
+    need_newest_python
+    flock "$scratch/newest.lock" make "$scratch/newest/.installed-dev" PYTHON="$newest" VENV="$scratch/newest"
+}
+
+prepare_lowest() { flock "$scratch/lowest.lock" make .venv-lowest/.installed-dev VENV=.venv-lowest LOCK=lowest.txt; }
+
 # The tests that depend on the Python version.
 stage_newest() {
-    need_newest_python
+    prepare_newest
     make test-both PYTHON="$newest" VENV="$scratch/newest" MARKERS="$FIRST_TIER" \
         TESTS="$(echo tests/checker/{compiler,host,language,execution,extensions/{conformance,database,logs}})"
 }
 
-stage_lowest() { make test-lowest MARKERS="$FIRST_TIER"; }
+stage_lowest() {
+    prepare_lowest
+    make test-lowest MARKERS="$FIRST_TIER"
+}
 
 stage_playground() {
     need npm

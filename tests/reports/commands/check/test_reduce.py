@@ -131,7 +131,7 @@ def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate):
     baseline = Path("quorate.lock").read_text()
     assert "--only small --reduce" in baseline
     assert "distinct = 0" in baseline
-    Path("pair.py").write_text(MODELS.replace("Param(3)", "Param(2)"))
+    Path("pair.py").write_text(MODELS.replace("self.x < self.top", "self.x < self.top - 1"))
     assert quorate("test").code == Exit.HOLDS
     Path("pair.py").write_text(MODELS.replace("Param(3)", "Param(4)"))
     assert quorate("test").code == Exit.SAFETY
