@@ -181,8 +181,12 @@ def test_warnings_do_not_fail_check(quorate, unused):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "name",
-    # Reading the dozens of variants of `raft-full` takes minutes.
-    [pytest.param(name, marks=[pytest.mark.full] if name == "raft-full" else []) for name in installed_model_names()],
+    # The linter compiles each class at many parameter values, which is too slow for the variants of `raft-full`.
+    # Their searches in tests/models compile them once.
+    [
+        pytest.param("raft-full:Rules", marks=pytest.mark.full) if name == "raft-full" else name
+        for name in installed_model_names()
+    ],
 )
 @pytest.mark.sampled
 def test_shipped_models_and_variants_lint_cleanly(quorate, name):
