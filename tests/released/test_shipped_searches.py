@@ -151,6 +151,7 @@ def test_stored_searches_of_all_shipped_models_continue_like_fresh_ones(release,
             model = RECORDER["load_model"](folder.name)
             check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
             resumed = check(store=folder, resume=True)
-            fresh = check()
+            # In memory, a search with `late=` skips the transient states, which a search on disk counts.
+            fresh = check(store=None if model._meta.late_bound is None else tmp_path / f"fresh-{folder.name}")
             assert resumed.verdict.name == fresh.verdict.name, folder.name
             assert resumed.verdict.name == "violated" or resumed.levels == fresh.levels, folder.name
