@@ -51,7 +51,7 @@ def run_checks(
 def _unsafe_model(outcome: CheckOutcome) -> str | None:
     """Return the spec of the model in which a check found an unexpected safety violation of any kind, or None."""
     trace = outcome.counterexample
-    # A scenario that has become impossible has a trace too, but violates nothing.
+    # A scenario that has become impossible has the exit code of a violation, but shows nothing unsafe.
     if not outcome.is_unexpected_violation or outcome.exit_code == Exit.LIVENESS or outcome.verdict == "forbidden":
         return None
     if isinstance(outcome.check, ReplayCheck):
