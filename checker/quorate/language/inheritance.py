@@ -17,7 +17,9 @@ from typing import Any
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration, NodeConstant, RecordConstant
+from quorate.language.metadata import lookup_attribute
 from quorate.language.overrides import LIST_ATTRIBUTES
+from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, NodeCount, Param
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
@@ -36,7 +38,7 @@ CODE = "Q027"
 def merge_inherited_lists(model: Any) -> None:
     """Give a class the `properties`, `lemmas` and `fairness` of all its bases, except for a list that it declares.
 
-    Raises LoadError if two bases list different properties of one name, or different fairness for one action.
+    Raises LoadError if two bases list different properties of one name, or disagree on a fairness constraint.
     """
     bases = _independent_bases(model)
     for attribute in LIST_ATTRIBUTES:
@@ -46,12 +48,35 @@ def merge_inherited_lists(model: Any) -> None:
         for base in bases:
             merged += [entry for entry in _list_entries(base, attribute) if entry not in merged]
         merged = _without_overridden(model, attribute, merged)
+        if attribute == "fairness":
+            _check_removed_fairness(model, bases, merged)
         if merged == _list_entries(model, attribute):
             continue
         if not _is_list_attribute(attribute, getattr(model, attribute)):
             message = f"one base of {model.__name__} lists {attribute}, and another uses that name for something else"
             raise error_at(model, CODE, message, None, f"rename {attribute} in the base where it is not a list")
         setattr(model, attribute, merged)
+
+
+def _check_removed_fairness(model: type, bases: list[type], merged: list[Any]) -> None:
+    """Raise LoadError if merging would restore a constraint that one base has removed. Unlike an extra property, an
+    extra assumption can hide a violation."""
+    for base, entry in itertools.product(bases, merged):
+        own = _list_entries(base, "fairness")
+        if entry in own or not isinstance(entry, FairnessSpec):
+            continue
+        was_inherited = any(entry in _list_entries(ancestor, "fairness") for ancestor in base.__mro__)
+        is_cleared_by_mixin = _is_mixin(base) and not own and isinstance(getattr(base, "fairness", None), list | tuple)
+        if was_inherited or is_cleared_by_mixin:
+            keeper = next(other for other in bases if entry in _list_entries(other, "fairness"))
+            message = f"{base.__name__} removes the fairness of {entry.name}, but {keeper.__name__} keeps it"
+            hint = f"choose in {model.__name__}, as in fairness = {base.__name__}.fairness"
+            raise error_at(model, CODE, message, None, hint)
+
+
+def _is_mixin(owner: type) -> bool:
+    """Return True for a class that is not a model, and so exists to override the classes after it."""
+    return not hasattr(owner, "_declarations")
 
 
 def inherits_several_lists(model: type) -> bool:
@@ -145,6 +170,9 @@ def _conflicts(model: Any, name: str) -> Iterator[Diagnostic]:
         location = "" if declared is None else f" ({Path(declared.path).name}:{declared.node.lineno})"
         message += f", and {model.__name__} would lose {loser.__name__}.{name}{location}"
         hint = f"rename one of them, or declare {name} in {model.__name__}, as in {name} = {winner.__name__}.{name}"
+        if _declaration(winner, name) is None and _shared_definition(name, winner, loser) is None:
+            # Choosing the helper would still replace the other declaration.
+            hint = f"rename {winner.__name__}.{name}"
         yield Diagnostic(CODE, message, class_span(model), hint)
 
 
@@ -152,22 +180,63 @@ def _is_conflict(model: Any, name: str, winner: type, loser: type) -> bool:
     """Return True if the definition of `name` in `winner` hides a different declaration in `loser` by accident."""
     kept = _declaration(winner, name)
     hidden = _declaration(loser, name)
-    if kept is None or hidden is None or kept is hidden:
+    if hidden is None and _is_assumption(vars(winner)[name]) and not _is_assumption(vars(loser)[name]):
+        # The loser may have removed an inherited assumption, as in `bound = None`.
+        return _is_assumption(_shared_definition(name, winner, loser))
+    if kept is None:
+        return _is_replaced_by_helper(model, name, winner, loser)
+    if hidden is None or kept is hidden:
         return False
     if isinstance(hidden, ActionDeclaration) and is_generated_tick(hidden):
         # `add_tick_action` checks that the remaining `tick` advances all timers.
         return False
     if isinstance(kept, Property) and isinstance(hidden, Property):
         return not _is_same_property(kept, hidden) and not calls_super(kept.predicate)
-    if not hasattr(winner, "_declarations") and not isinstance(hidden, Property):
-        # A mixin that is not a model exists to override the classes after it.
+    if _is_mixin(winner) and not isinstance(hidden, Property):
         return False
     if isinstance(kept, ActionDeclaration | Process) and type(kept) is type(hidden):
-        # Two overrides of one inherited action combine as Python's methods do.
-        is_override = any(name in vars(base) for base in winner.__mro__[1:] if issubclass(loser, base))
-        if is_override or calls_super(kept.body) or _is_step_of_replaced_process(model, loser, name):
+        if _is_step_of_replaced_process(model, loser, name):
+            return False
+        if (shared := _shared_definition(name, winner, loser)) is not None:
+            # Two overrides of one inherited action combine as Python's methods do, unless that restores fairness.
+            return kept.fair is not None and _fairness(hidden) not in (_fairness(kept), _fairness(shared))
+        if calls_super(kept.body):
             return False
     return bool(_structure(kept) != _structure(hidden))
+
+
+def _is_replaced_by_helper(model: Any, name: str, winner: type, loser: type) -> bool:
+    """Return True if a plain method or constant of `winner` takes the place of a property, a condition of a property,
+    or an action that only `loser` knows."""
+    helper = vars(winner)[name]
+    if isinstance(helper, FunctionType) and calls_super(helper):
+        return False
+    hidden = _declaration(loser, name)
+    if isinstance(hidden, Property):
+        return True
+    if _is_mixin(winner) or _shared_definition(name, winner, loser) is not None:
+        return False
+    if isinstance(hidden, ActionDeclaration):
+        return not is_generated_tick(hidden) and not _is_step_of_replaced_process(model, loser, name)
+    replaced = vars(loser)[name]
+    properties = [*model._declarations(Property).values(), *_list_entries(model, "properties")]
+    conditions = (function for prop in properties if isinstance(prop, Property) for function in prop.functions)
+    is_condition = any(function is replaced for function in conditions)
+    return isinstance(hidden, Process) or (is_condition and _structure(helper) != _structure(replaced))
+
+
+def _shared_definition(name: str, first: type, second: type) -> Any:
+    """Return the definition of `name` that both classes inherit, or None."""
+    shared = (base for base in first.__mro__[1:] if issubclass(second, base) and name in vars(base))
+    return next((lookup_attribute(base, name) for base in shared), None)
+
+
+def _is_assumption(value: Any) -> bool:
+    return isinstance(value, Assume) or (isinstance(value, Property) and value.kind == "constraint")
+
+
+def _fairness(declaration: Any) -> tuple[object, object]:
+    return getattr(declaration, "fair", None), getattr(declaration, "fair_per", ())
 
 
 def _declaration(owner: type, name: str) -> Any:

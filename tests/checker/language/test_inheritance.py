@@ -21,7 +21,9 @@ from quorate import (
     Timer,
     Var,
     action,
+    constraint,
     invariant,
+    leads_to,
     process,
     receive,
     require,
@@ -106,6 +108,15 @@ def test_the_fairness_of_all_bases_is_merged():
     assert fairness_of(both) == {"up": "weak", "down": "strong"}
 
 
+@pytest.mark.parametrize("order", [list, reversed])
+@pytest.mark.parametrize("remaining", [[], None, [weak("down")]])
+def test_fairness_that_one_base_removes_and_another_keeps_is_an_error(order, remaining):
+    base = derive(Root, fairness=[weak("up")])
+    bases = [*order([derive(base, fairness=remaining), derive(base)])]
+    assert error_codes(lambda: derive(*bases)) == {"Q027"}
+    assert fairness_of(derive(*bases, fairness=[])) == {}
+
+
 # -- conflicts
 
 
@@ -145,6 +156,9 @@ CONFLICTS = {
     "nodes": ("N", Node(2), Node(3)),
     "enum": ("Color", Color, Enum("Color", "RED GREEN")),
     "kind": ("safe", Bool(init=False), invariant(safe)),
+    "helper and property": ("safe", other("safe", safe), invariant(safe)),
+    "constant and property": ("safe", 3, invariant(safe)),
+    "helper and action": ("reset", other("reset", reset), action(reset)),
     "parameter": ("size", Param(True), Param(2)),
 }
 
@@ -161,6 +175,20 @@ def test_two_overrides_of_one_property_are_an_error():
     base = derive(Root, safe=invariant(safe))
     overrides = [derive(base, safe=other("safe", safe)) for _ in range(2)]
     assert error_codes(lambda: derive(*overrides)) == {"Q027"}
+
+
+def test_a_helper_may_not_replace_the_condition_of_another_base():
+    rules = derive(Root, safe=safe, settles=leads_to(safe, safe))
+    assert error_codes(lambda: derive(derive(Root, safe=other("safe", safe)), rules)) == {"Q027"}
+
+
+@pytest.mark.parametrize(
+    ("name", "declare", "removed"),
+    [("reset", lambda: action(fair="weak")(reset), action(reset)), ("safe", lambda: constraint(safe), None)],
+)
+def test_a_redeclaration_may_not_restore_an_assumption_that_another_base_removes(name, declare, removed):
+    base = derive(Root, **{name: declare()})
+    assert error_codes(lambda: derive(derive(base, **{name: declare()}), derive(base, **{name: removed}))) == {"Q027"}
 
 
 def test_equal_declarations_overrides_and_mixins_are_no_conflict():

@@ -325,7 +325,8 @@ class Store(Model):
     Entry(
         "Q027",
         "conflicting base classes",
-        "Two bases declare one name differently. Rename one declaration, or declare the name in the subclass.",
+        "Two bases declare one name differently, or one removes an assumption that the other keeps. Rename one "
+        "declaration, or declare the name in the subclass.",
         """\
 class Lock(Model):
     held = Bool(init=False)

@@ -41,10 +41,7 @@ def open_model(spec: str, faults: FaultBudgets | None = None, *, repository: Pat
         root = Path(toplevel.decode().strip()).resolve()
         tree = Path(folder).resolve() / "tree"
         _export_revision(revision, root, tree)
-        # The path may be relative to the working directory or to the repository root.
-        absolute = Path(os.path.normpath(Path.cwd() / path))
-        relative = absolute.relative_to(root) if absolute.is_relative_to(root) else Path(path)
-        copy = next((file for file in (tree / relative, tree / path) if file.is_file()), None)
+        copy = _find_copy(Path(path), root, tree)
         if copy is None:
             hint = f"`git ls-tree -r --name-only {revision}` lists its files"
             raise LoadError(f"{path} does not exist in git revision {revision}", hint=hint)
@@ -56,6 +53,21 @@ def open_model(spec: str, faults: FaultBudgets | None = None, *, repository: Pat
             message, new_hint = error.message.replace(str(copy), target), (error.hint or "").replace(str(copy), target)
             raise LoadError(message, hint=new_hint or None, diagnostics=error.diagnostics) from None
         yield model
+
+
+def _find_copy(path: Path, root: Path, tree: Path) -> Path | None:
+    """Return the exported copy of a file, whose path may be relative to the working directory or to `root`."""
+    for folder in (Path.cwd(), root):
+        working = folder / path
+        # The file may have become a link since the revision, so first resolve only its folder.
+        for real in (working.parent.resolve() / working.name, working.resolve()):
+            if not real.is_relative_to(root):
+                continue
+            copy = (tree / real.relative_to(root)).resolve()
+            # A committed link can lead back into the working tree.
+            if copy.is_relative_to(tree) and copy.is_file():
+                return copy
+    return None
 
 
 def last_changed_revision(path: Path) -> str | None:
@@ -113,7 +125,7 @@ def _redirect_imports(root: Path, tree: Path) -> Iterator[None]:
 def _is_user_module_in(folder: Path, module: ModuleType) -> bool:
     origin = getattr(module, "__file__", None)
     is_quorate = module.__name__.partition(".")[0] in QUORATE_PACKAGES
-    return origin is not None and not is_quorate and Path(origin).is_relative_to(folder)
+    return origin is not None and not is_quorate and Path(origin).resolve().is_relative_to(folder)
 
 
 @dataclass(frozen=True)
@@ -130,9 +142,12 @@ class _RevisionFinder:
         if name.partition(".")[0] in QUORATE_PACKAGES:
             return None
         spec = find_spec_after(self, name, path, target)
-        if spec is None or spec.origin is None or not Path(spec.origin).is_relative_to(self.root):
+        if spec is None or spec.origin is None or not spec.has_location:
             return None
-        copy = self.tree / Path(spec.origin).relative_to(self.root)
+        origin = Path(spec.origin).resolve()
+        if not origin.is_relative_to(self.root):
+            return None
+        copy = self.tree / origin.relative_to(self.root)
         if not copy.is_file():
             # The file is untracked, such as a package in a virtual environment inside the repository.
             return None
