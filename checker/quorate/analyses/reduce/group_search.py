@@ -82,7 +82,7 @@ class GroupSearch:
 
     def _search_reduced(self) -> CheckResult:
         limits = self._given_limits
-        # Whether a search fits these limits depends on its rules, so timing must not select them.
+        # Whether a search fits these limits depends on its rules, so the schedule must not select them.
         if limits.max_states is None and limits.max_depth is None:
             result = self._search_interleaved()
         else:

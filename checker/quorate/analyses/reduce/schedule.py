@@ -1,8 +1,10 @@
-"""The schedule that interleaves the dead-cell analysis with a search, and limits its share of the CPU time.
+"""The schedule that interleaves the dead-cell analysis with a search, and limits its share of the work.
 
 The search runs first, and pauses between levels to give the analysis a turn. All turns together take at most
 `FREE_SECONDS`, plus `SHARE` of the search's time so far, plus a capped advance if the search is forecast to be long.
-Timing decides only which proved rules are used, and every such set preserves the verdicts.
+
+All times here are nominal: they are computed from counts of steps and of z3's resource units, and not measured. The
+rules in use, and so the state counts, therefore do not depend on the machine's speed or load.
 """
 
 from __future__ import annotations
@@ -21,18 +23,25 @@ from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT
 if TYPE_CHECKING:
     from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis
 
+UNITS_PER_SECOND = 3_000_000
+"""The resource units of the analysis in one nominal second."""
+STEP_SECONDS = 40e-9
+WORD_SECONDS = 15e-9
+"""The nominal time of one step is `STEP_SECONDS`, plus this for each word of a state."""
+CANONICALIZATION_FACTOR = 3
+"""The factor by which symmetry reduction slows a step."""
 SHARE = 0.15
-"""The CPU time that the analysis earns per CPU second of search."""
+"""The time that the analysis earns per second of search."""
 FREE_SECONDS = 0.2
-"""The CPU time that the analysis starts with."""
+"""The time that the analysis starts with."""
 ADVANCE_SHARE = 0.1
-"""The CPU time that the analysis may borrow per CPU second that the search is forecast to need."""
+"""The time that the analysis may borrow per second that the search is forecast to need."""
 MAX_ADVANCE_SECONDS = 3.0
 """The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved."""
 MIN_TURN_SECONDS = 0.5
 """The shortest turn in which the analysis can make progress."""
 RESTART_SECONDS = 2.0
-"""The CPU time that a restart spends on compilation."""
+"""The time that a restart spends on compilation."""
 RESTART_FACTOR = 3.0
 """The least ratio of the forecast time to the time that a restart discards. New rules may save nothing."""
 MIN_SLOWDOWN = 0.97
@@ -54,13 +63,12 @@ class SweepSchedule:
         self._create_analysis = create_analysis
         self._min_states = min_states
         self.analysis: DeadCellAnalysis | None = None
-        self._start = time.process_time()
+        self._search_seconds = 0.0
         self._spent = 0.0
         self._next_turn = MIN_TURN_SECONDS
         self._rules_in_use = 0
         self._search_start = 0.0
-        self._marks: list[tuple[int, float]] = []
-        """The number of expanded states and the search time at the start of each level."""
+        self._expanded = 0
 
     def attach(self, search: BreadthFirstSearch) -> None:
         """Take turns with a search that uses all rules proved so far. Its `run` may raise RestartWithRules."""
@@ -72,17 +80,14 @@ class SweepSchedule:
     def _rule_count(self) -> int:
         return 0 if self.analysis is None else len(self.analysis.rules)
 
-    @property
-    def _search_seconds(self) -> float:
-        return time.process_time() - self._start - self._spent
-
     def _on_level(self, search: BreadthFirstSearch) -> None:
         if search.stats.expanded == 0:
-            self._marks = []
+            self._expanded = 0
             if self.analysis is None:
                 # Postpone the optimization of a kernel that the first turn may replace.
                 search.start_cpu_time = time.process_time()
-        self._marks = [*self._marks[-3:], (search.stats.expanded, self._search_seconds)]
+        self._search_seconds += (search.stats.expanded - self._expanded) * seconds_per_state(search)
+        self._expanded = search.stats.expanded
         # A search that uses symmetry reduction has already been large once. It only needs enough levels to forecast.
         if search.store.count < (self._min_states if search.canonicalizer is None else self._min_states // 10):
             return
@@ -107,28 +112,30 @@ class SweepSchedule:
         search.expander.pause()
         time_left = search.limits.time_left(time.perf_counter() - search.start_time)
         start = time.process_time()
-        deadline = Deadline(
-            min(seconds, math.inf if time_left is None else time_left), search.interrupted, time.process_time
-        )
         self.analysis = self.analysis or self._create_analysis()
+        # At the user's time limit, the search stops too.
         with suppress(DeadlineExceeded):
-            self.analysis.advance(deadline)
-        elapsed = time.process_time() - start
-        self._spent += elapsed
-        search.start_cpu_time += elapsed
+            self.analysis.advance(Deadline(time_left, search.interrupted), seconds * UNITS_PER_SECOND)
+        self._spent = self.analysis.spent_units / UNITS_PER_SECOND
+        search.start_cpu_time += time.process_time() - start
         # An interrupted candidate starts over, so its next turn must be longer.
-        self._next_turn = max(MIN_TURN_SECONDS, 2 * self.analysis.lost_seconds)
+        self._next_turn = max(MIN_TURN_SECONDS, 2 * self.analysis.lost_units / UNITS_PER_SECOND)
 
     def _forecast_seconds(self, search: BreadthFirstSearch) -> float:
-        """Estimate the CPU time that the search still needs, unless it finds a violation."""
+        """Estimate the time that the search still needs, unless it finds a violation."""
         finder = search.symmetry_finder
         if finder is not None and finder.is_pending and finder.threshold <= MIN_STATES_FOR_SMT:
             # Symmetry reduction may be about to remove most of the states.
             return 0.0
-        # The fastest recent level is the one least distorted by compilation.
-        rates = ((end - start) / (after - before) for (before, start), (after, end) in pairwise(self._marks))
         sizes = [end - begin for begin, end in pairwise((0, *search.level_ends[-6:]))][-5:]
-        return min(rates, default=0.0) * forecast_states(sizes)
+        return seconds_per_state(search) * forecast_states(sizes)
+
+
+def seconds_per_state(search: BreadthFirstSearch) -> float:
+    """Return the nominal time to expand one stored state. Call this between levels, where the counts are exact."""
+    steps = search.generated / max(1, sum(search.level_sizes))
+    seconds = steps * (STEP_SECONDS + WORD_SECONDS * search.store.words)
+    return seconds if search.canonicalizer is None else CANONICALIZATION_FACTOR * seconds
 
 
 def forecast_states(sizes: Sequence[int]) -> float:

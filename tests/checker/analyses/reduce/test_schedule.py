@@ -1,5 +1,6 @@
-"""The interleaving of the dead-cell analysis with a search. The schedule runs on a simulated clock."""
+"""The interleaving of the dead-cell analysis with a search."""
 
+import time
 from math import comb
 from types import SimpleNamespace
 
@@ -10,7 +11,7 @@ from quorate.analyses.reduce import schedule
 from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis, sweep_dead_cells
 from quorate.analyses.reduce.schedule import RestartWithRules, SweepSchedule, forecast_states
 from quorate.compiler.build import ModelBuild
-from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.property_selection import select_properties
 from quorate.search.limits import Limits
@@ -22,20 +23,18 @@ class Simulation:
     """A search with given level sizes, and an analysis that uses all its time and proves `rules` in its first turn."""
 
     is_finished = False
-    lost_seconds = 0.0
+    lost_units = 0
+    spent_units = 0
 
     def __init__(self, monkeypatch, rules=()):
         self.rules = rules
         self.search_seconds = 0.0
         self.analysis_seconds = 0.0
-        monkeypatch.setattr(schedule, "time", SimpleNamespace(process_time=self.now, perf_counter=self.now))
+        monkeypatch.setattr(schedule, "seconds_per_state", lambda search: SECONDS_PER_STATE)
 
-    def now(self):
-        return self.search_seconds + self.analysis_seconds
-
-    def advance(self, deadline):
-        self.analysis_seconds += deadline.remaining
-        raise DeadlineExceeded
+    def advance(self, deadline, units):
+        self.spent_units += units
+        self.analysis_seconds += units / schedule.UNITS_PER_SECOND
 
     def run(self, sizes):
         search = SimpleNamespace(
@@ -97,10 +96,12 @@ def test_an_interrupted_analysis_resumes_and_proves_the_same_places():
     system = ModelBuild(model).system(select_properties(model, ["agreement"]))
     initial = model.initial_states()[0]
     analysis = DeadCellAnalysis(system, initial)
-    # This deadline expires as soon as the first rule is proved.
-    with pytest.raises(DeadlineExceeded):
-        analysis.advance(Deadline(1000, clock=lambda: 1000 * len(analysis.rules)))
-    assert (len(analysis.rules), analysis.is_finished) == (1, False)
+    units = 10_000
+    while not analysis.rules:
+        analysis.advance(Deadline(), units)
+        units *= 1.5
+    assert analysis.lost_units
+    assert not analysis.is_finished
     analysis.advance(Deadline())
     assert [rule.place for rule in analysis.rules] == [rule.place for rule in sweep_dead_cells(system, initial).rules]
 
@@ -113,3 +114,16 @@ def test_the_analysis_runs_at_a_state_limit_even_if_it_has_earned_no_time():
     assert not full.reductions[0].dead_cells
     assert limited.reductions[0].dead_cells
     assert limited.verdict == full.verdict
+
+
+@pytest.mark.slow
+def test_state_counts_do_not_depend_on_the_clock(monkeypatch):
+    monkeypatch.setattr("quorate.analyses.reduce.group_search.MIN_STATES_TO_SWEEP", 100)
+    monkeypatch.setattr(schedule, "STEP_SECONDS", 1e-4)
+    model = find_model("paxos")(acceptors=3, ballots=3)
+    results = []
+    for speed in (0.001, 1000):
+        monkeypatch.setattr(time, "process_time", lambda speed=speed: speed * time.thread_time())
+        results.append(check(model, properties=["agreement"], reduce=True, symmetry=False).reductions)
+    assert results[0] == results[1]
+    assert results[0][0].dead_cells

@@ -26,6 +26,10 @@ class NoAnswerError(Exception):
     """z3 answered "unknown", or the budget is used up."""
 
 
+class TurnOver(Exception):  # noqa: N818 - a control-flow signal, not an error
+    """A signal that the analysis has used the units of its current turn, and can continue in another."""
+
+
 class SolverBudget:
     """The resource units that remain for z3's queries and for the encoding of their formulas.
 
@@ -37,6 +41,8 @@ class SolverBudget:
         self.deadline = deadline
         self.context = z3.Context()
         self._floor = 0
+        self.turn = math.inf
+        """The units that remain of the current turn."""
 
     @property
     def available(self) -> int:
@@ -55,11 +61,15 @@ class SolverBudget:
             self._floor = 0
 
     def spend(self, units: int) -> None:
-        """Raise NoAnswerError if the charge uses up the current share, and whatever the deadline raises."""
+        """Raise NoAnswerError if the charge uses up the current share, TurnOver if it ends the turn, and whatever
+        the deadline raises."""
         self.deadline.check()
         self.remaining -= units
+        self.turn -= units
         if self.available <= 0:
             raise NoAnswerError
+        if self.turn <= 0:
+            raise TurnOver
 
     def _charge_evaluation(self) -> bool:
         self.spend(EVALUATION_COST)
@@ -79,7 +89,7 @@ class BudgetedSolver:
     def is_satisfiable(self, *assumptions: BoolTerm) -> bool:
         """Decide a query. Raise NoAnswerError if z3 does not, and whatever the deadline raises."""
         self._budget.spend(QUERY_COST)
-        self._solver.set("rlimit", self._budget.available)
+        self._solver.set("rlimit", math.ceil(min(self._budget.available, self._budget.turn)))
         seconds = self._budget.deadline.remaining
         timeout = NO_TIMEOUT if seconds is None else math.ceil(min(NO_TIMEOUT, max(1, 1000 * seconds)))
         self._solver.set("timeout", timeout)

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import time
+import math
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.reduce.dead_cells.budget import NoAnswerError, SolverBudget
+from quorate.analyses.reduce.dead_cells.budget import NoAnswerError, SolverBudget, TurnOver
 from quorate.analyses.reduce.dead_cells.candidates import candidate_rules
 from quorate.analyses.reduce.dead_cells.describe import describe_rule
 from quorate.analyses.reduce.dead_cells.inference import infer_rule
 from quorate.analyses.reduce.dead_cells.rules import Rule, append_sweeps
 from quorate.analyses.reduce.dead_cells.verifier import StatePair, SymbolicSystem, find_objection
 from quorate.compiler import ir
-from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
 from quorate.search.symmetry.static_check import find_asymmetries
 from quorate.smt.values import CannotEncode
@@ -60,8 +60,9 @@ class DeadCellAnalysis:
 
     def __init__(self, system: ir.System, initial: Mapping[str, Any], work_limit: int = WORK_LIMIT) -> None:
         self.rules: list[Rule] = []
-        self.lost_seconds = 0.0
-        """The CPU time that the last turn spent on a candidate that it did not finish."""
+        self.spent_units = 0
+        self.lost_units = 0
+        """The work that the last turn spent on a candidate that it did not finish."""
         self._system = system
         self._work_limit = work_limit
         self._candidates = [] if system.temporal else candidate_rules(system, initial)
@@ -71,8 +72,8 @@ class DeadCellAnalysis:
     def is_finished(self) -> bool:
         return not self._candidates
 
-    def advance(self, deadline: Deadline) -> None:
-        """Analyze the remaining candidates. After DeadlineExceeded, the next call repeats the interrupted one."""
+    def advance(self, deadline: Deadline, units: float = math.inf) -> None:
+        """Analyze the remaining candidates with about this much work. The next call repeats an interrupted one."""
         if self.is_finished:
             return
         if self._symbolic is None:
@@ -83,15 +84,17 @@ class DeadCellAnalysis:
                 return
         budget = self._symbolic.budget
         budget.deadline = deadline
+        budget.turn = units
         while self._candidates:
-            start = time.process_time()
-            units = budget.remaining
+            before = budget.remaining
             try:
                 self._analyze(self._symbolic, self._candidates[0])
-            except DeadlineExceeded:
-                budget.remaining = units
-                self.lost_seconds = time.process_time() - start
-                raise
+            except TurnOver:
+                self.lost_units = before - budget.remaining
+                self.spent_units += self.lost_units
+                budget.remaining = before
+                return
+            self.spent_units += before - budget.remaining
             del self._candidates[0]
 
     def swept_system(self) -> SweptSystem:
