@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 from sample_sizes import scaled
 
+import quorate
 from quorate import (
     Int,
     Map,
@@ -34,7 +35,6 @@ from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits
 from quorate.search.liveness.edge_permutations import EdgePermutations
 from quorate.search.liveness.fair_cycles import FairCycleQuery
-from quorate.search.liveness.fairness import FairnessConstraint, FairnessGroups
 from quorate.search.liveness.liveness import LivenessChecker
 from quorate.search.symmetry import reduction
 
@@ -154,13 +154,15 @@ def fair_state_counts(model, seed, *, symmetry):
             np.frombuffer(checker.evaluator.evaluate(k, store.states_address, store.count), bool) for k in range(4)
         ]
         for _ in range(12):
-            constraints = {
-                step.name: FairnessConstraint(
-                    rng.choice(["weak", "strong", None]), tuple(name for name in step.arguments if rng.random() < 0.8)
+            # An action can get two constraints, as a step of a process can.
+            constraints = [
+                rng.choice([quorate.weak, quorate.strong])(
+                    step.name, per=[name for name in step.arguments if rng.random() < 0.8]
                 )
-                for step in model.actions
-            }
-            table = FairnessGroups(checker.system, graph.label_ranges, constraints, model).table
+                for step in model.actions * 2
+                if rng.random() < 0.45
+            ]
+            table = checker.labels.fairness_tables(constraints)
             inside = rng.choice([~truth[0], ~truth[0] & ~rng.choice(truth[1:]), ~truth[0] & rng.choice(truth[1:])])
             acceptance = rng.choice(truth[1:]).astype(np.uint16)
             query = FairCycleQuery(graph, inside, None, acceptance, rng.randrange(2), inside, meets_bound=False)

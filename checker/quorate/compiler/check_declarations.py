@@ -97,10 +97,10 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
             yield Diagnostic("Q609", problem, replaced, "rename or remove one of them")
     # Deduplicate, because classes in one module share its top-level assignments.
     yield from dict.fromkeys(error for owner in user_classes(type(model)) for error in boolean_operator_errors(owner))
-    for action in model._meta.actions:
+    for constraint in model._meta.fairness:
         # Only CPython runs these filters, so the lowering does not see them.
-        if reads_history(type(model), [action.fair_filter]):
-            problem = f"the fairness of {action.name} depends on a history variable"
+        if reads_history(type(model), [constraint.where]):
+            problem = f"the fairness of {constraint.actions[0]} depends on a history variable"
             yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
     yield from stale_receiver_errors(model)
     seen: dict[str, Property] = {}

@@ -7,12 +7,11 @@ an error as a truth value must do so explicitly.
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any
 
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault
-from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
@@ -76,10 +75,3 @@ def violated_constraint(model: Model, state: State) -> str | None:
         if not condition_holds(constraint, model._interpreter.at(state)):
             return constraint.name
     return None
-
-
-def is_step_fair(model: Model, action: Action, arguments: Mapping[str, Any]) -> bool:
-    """Return True if an action's fairness constraint covers the step with these arguments. Raises ConditionError."""
-    if action.fair_filter is None:
-        return True
-    return condition_holds(action.fair_filter, model, *(arguments[name] for name in action.arg_names))

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
-from typing import Any, NamedTuple
 
-from quorate.execution.conditions import condition_holds, is_step_fair
+from quorate.execution.conditions import condition_holds
 from quorate.execution.explain_property import explain_property
+from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
@@ -80,26 +80,11 @@ def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[Step
 def find_starved_action(model: Model, states: Sequence[State], loop: int, taken: Iterable[Transition]) -> str | None:
     """Return the first action whose declared fairness a lasso violates, or None if the lasso is fair. `taken` holds
     every transition that the loop may have taken."""
-    actions = {action.name: action for action in model._meta.actions if action.kind != "init"}
-
-    def fairness_keys(steps: Iterable[Transition]) -> set[_FairnessKey]:
-        return {
-            _FairnessKey(action.fair_as or action.name, action.fair, tuple(map(step.arguments.get, action.fair_per)))
-            for step in steps
-            if (action := actions.get(step.action)) and action.fair and is_step_fair(model, action, step.arguments)
-        }
-
-    executed = fairness_keys(taken)
-    enabled = [fairness_keys(non_stuttering_steps(model, state)) for state in loop_states(states, loop)]
-    for pending in sorted(set().union(*enabled) - executed, key=str):
-        if pending.strength == "strong" or all(pending in groups for groups in enabled):
-            return pending.name
-    return None
-
-
-class _FairnessKey(NamedTuple):
-    """The identity of a fairness constraint: its action group, its strength and its `fair_per` argument values."""
-
-    name: str
-    strength: str
-    values: tuple[Any, ...]
+    executed = set(groups_of_steps(model, taken))
+    enabled = [set(groups_of_steps(model, non_stuttering_steps(model, state))) for state in loop_states(states, loop)]
+    starved = (
+        group.constraint.name
+        for group in set().union(*enabled) - executed
+        if group.constraint.strength == "strong" or all(group in groups for groups in enabled)
+    )
+    return min(starved, default=None)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, TypeAlias
 
-from quorate.execution.conditions import is_step_fair
+from quorate.execution.fairness_groups import groups_of_steps
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -52,7 +52,7 @@ def ignored_deliveries(model: Model, states: Sequence[State]) -> list[Transition
     for state in states:
         for action in _handlers(model):
             for step in model._interpreter.transitions(state, only=action.name) if action.fair else ():
-                if step.state == state and is_step_fair(model, action, step.arguments):
+                if step.state == state and any(groups_of_steps(model, [step])):
                     ignored.setdefault(step.arguments[action.arg_names[0]], step)
     return list(ignored.values())
 

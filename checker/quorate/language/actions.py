@@ -109,20 +109,13 @@ class Action(_StepMethod):
     contents: Mapping[str, StateDomain | ConstantsDomain] = dataclasses.field(default_factory=dict)
     """The arguments that range over a state collection or a constant table instead of their whole type."""
     fair_as: str = ""
-    """The name of the fairness group that the action belongs to, if any."""
-    fair_filter: Callable[..., Any] | None = None
-    """A predicate on the model and the arguments that selects the fair steps. None selects all steps."""
+    """The name of the fair process that the action is a step of, if any."""
 
     @property
     def arg_types(self) -> dict[str, Type]:
         """The types of all arguments, starting with the received message."""
         received = {} if self.message is None else {self.arg_names[0]: self.message}
         return {**received, **self.arguments}
-
-    @property
-    def fairness_args(self) -> tuple[str, ...]:
-        """The names of the arguments that the action's fairness depends on."""
-        return self.fair_per if self.fair_filter is None else self.arg_names
 
 
 @dataclass(frozen=True)
@@ -144,7 +137,12 @@ class ActionDeclaration(_StepMethod):
 
     def overridden_by(self, body: Callable[..., None]) -> ActionDeclaration:
         """Return a copy of the action with a subclass's overriding method as its body."""
-        return dataclasses.replace(self, body=body)
+        override = dataclasses.replace(self, body=body)
+        if self.message is None or not self.fair_per:
+            return override
+        # A handler receives its message by position, so an override may rename it.
+        renamed = dict(zip(self.arg_names[:1], override.arg_names, strict=False))
+        return dataclasses.replace(override, fair_per=tuple(renamed.get(name, name) for name in self.fair_per))
 
     def resolve(self, resolver: Resolver) -> Action:
         """Resolve the argument types. Raise `ProbabilityError` for an invalid probability or rate."""

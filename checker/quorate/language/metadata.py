@@ -16,6 +16,7 @@ from quorate.language.lemma_uses import check_uses, inherited_properties
 from quorate.language.overrides import rebind_property
 from quorate.language.params import Constant, NodeCount, Param, constant_to_data
 from quorate.language.properties.base import Property
+from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.reserved_names import error_at
 from quorate.language.types import Type, version_types
@@ -106,6 +107,8 @@ class InstanceMetadata(ClassMetadata):
     variables: Mapping[str, Type]
     """The types of the state variables, in the order in which a state stores them."""
     actions: tuple[Action, ...]
+    fairness: tuple[FairnessSpec, ...]
+    """All fairness constraints. Engines read these, and not the `fair` of an action."""
     late_bound: LateBound | None = None
     """The bound `late=` of the model's network."""
     expands_properties = False

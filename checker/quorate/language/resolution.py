@@ -17,7 +17,7 @@ from quorate.language.interpreter import Interpreter
 from quorate.language.late_messages import resolve_late_bound
 from quorate.language.loss_step import check_loss_overrides
 from quorate.language.overrides import rebind_fairness
-from quorate.language.properties.fairness import apply_fairness
+from quorate.language.properties.fairness import collect_fairness, with_listed_fairness
 from quorate.language.random_arguments import ProbabilityError
 from quorate.language.reserved_names import error_at, is_dunder
 from quorate.language.timers import has_unticked_timer
@@ -87,12 +87,15 @@ def _resolve_actions(model: Any, resolver: Resolver) -> tuple[Action, ...]:
         except ProbabilityError as error:
             raise _declaration_error(model, "Q017", error, name) from None
     try:
-        resolved = apply_fairness(actions, rebind_fairness(type(model), getattr(type(model), "fairness", ())))
+        fairness = collect_fairness(actions, rebind_fairness(type(model), getattr(type(model), "fairness", ())))
     except DeclarationError as error:
         raise error_at(type(model), error.code, str(error), "fairness", error.hint or "") from None
-    for action in resolved:
-        if (problem := versions.find_version_misuse(action)) is not None:
-            is_listed = action.fair_as and (action.fair_per or action.fair_filter)
+    model._meta.fairness = fairness
+    resolved = tuple(with_listed_fairness(action, fairness) for action in actions)
+    for action in actions:
+        constraints = [spec for spec in fairness if action.name in spec.actions]
+        if (problem := versions.find_version_misuse(action, constraints)) is not None:
+            is_listed = any(spec.where or spec.per != action.fair_per for spec in constraints)
             raise error_at(type(model), "Q011", problem[0], "fairness" if is_listed else action.name, problem[1])
     for rewrite in model._action_rewrites:
         resolved = rewrite(model, resolved)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
@@ -11,6 +11,7 @@ from quorate.data.trace import VERSION_COUNTER_PREFIX
 from quorate.language.actions import Action, StepPruned
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.params import Expression
+from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.state import State
 from quorate.language.types import Compound, GivenType, LaterType, Type, VersionType, version_types
 from quorate.language.types.versions import assign_ranks, iter_versions, live_versions
@@ -92,8 +93,8 @@ def declare_version_counters(declared: Mapping[str, Version]) -> Iterator[tuple[
         yield counter.name, counter
 
 
-def find_version_misuse(action: Action) -> tuple[str, str] | None:
-    """Return a message and a hint if an action's arguments use versions in an unsupported way."""
+def find_version_misuse(action: Action, fairness: Sequence[FairnessSpec]) -> tuple[str, str] | None:
+    """Return a message and a hint if an action's arguments or its `fairness` use versions in an unsupported way."""
     for name, kind in action.arg_types.items():
         for version in version_types(kind):
             label = version.describe()
@@ -107,12 +108,12 @@ def find_version_misuse(action: Action) -> tuple[str, str] | None:
                 )
             if name in action.drawn:
                 return f"{name} cannot be random, because {label} is unbounded", f"write {name}={label}"
-            if action.fair_filter is not None:
+            if any(spec.where is not None for spec in fairness):
                 msg = f"the fairness of {action.name} cannot use where= with an argument of the unbounded type {label}"
                 return msg, f"remove where= to cover all steps of {action.name}"
-            if name in action.fair_per:
+            if any(name in spec.per for spec in fairness):
                 msg = f"fairness cannot apply separately to each {label}, because the type is unbounded"
-                return msg, f"leave {name} out of {'per=' if action.fair_as else 'fair_per'}"
+                return msg, f"leave {name} out of {'fair_per' if name in action.fair_per else 'per='}"
     return None
 
 

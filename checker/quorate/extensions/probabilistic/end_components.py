@@ -29,9 +29,10 @@ def collapse_unfair_end_components(mdp: SparseMdp, inside: Mask, allowed: Mask) 
 def _fair_recurrent_states(mdp: SparseMdp, inside: Mask, allowed: Mask) -> Ints:
     """Return the states that a fair execution can visit infinitely often using `allowed` choices within `inside`."""
     inside, count = inside.copy(), len(mdp.strong)
-    fair_choices = np.flatnonzero(mdp.groups)
+    memberships = np.column_stack([mdp.groups])
+    fair_choices, columns = np.nonzero(memberships)
     # List each (state, group) pair for which the state enables the group.
-    states, groups = np.divmod(np.unique(mdp.owner[fair_choices] * count + mdp.groups[fair_choices]), count)
+    states, groups = np.divmod(np.unique(mdp.owner[fair_choices] * count + memberships[fair_choices, columns]), count)
     while True:
         components, internal = mdp.maximal_end_components(inside, allowed)
         recurrent = np.unique(mdp.owner[internal])
@@ -39,7 +40,7 @@ def _fair_recurrent_states(mdp: SparseMdp, inside: Mask, allowed: Mask) -> Ints:
         in_mec = np.isin(states, recurrent)
         keys = components[states[in_mec]] * count + groups[in_mec]
         pairs, pair_index, enabled_count = np.unique(keys, return_inverse=True, return_counts=True)
-        is_taken = np.isin(pairs, components[mdp.owner[internal]] * count + mdp.groups[internal])
+        is_taken = np.isin(pairs, components[mdp.owner[internal], None] * count + memberships[internal])
         starved = ~is_taken & (mdp.strong[pairs % count] | (enabled_count == sizes[pairs // count]))
         if not starved.any():
             return recurrent

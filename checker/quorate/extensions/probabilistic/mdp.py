@@ -34,7 +34,8 @@ class SparseMdp:
     Choice c belongs to state `owner[c]`. Row c of `weights` holds integer weights of its successors, proportional to
     their probabilities. `rates` are integers too. A state without choices is terminal.
 
-    `groups` gives the fairness group of each choice (0 for none), and `strong` has a flag per group. A group must be
+    `groups` gives each choice its fairness group (0 for none) or a row of them, and `strong` has a flag per group.
+    A group must be
     taken infinitely often if it is eventually always enabled or, for a strong group, enabled infinitely often.
     """
 

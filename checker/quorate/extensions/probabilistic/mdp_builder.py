@@ -17,7 +17,7 @@ from quorate.language.actions import Action
 from quorate.language.state import Transition
 from quorate.search.exploration import Exploration
 from quorate.search.liveness.edges_codegen import NO_TARGET, LabelRange
-from quorate.search.liveness.fairness import FairnessGroups, FairnessMap, declared_fairness
+from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
 from quorate.search.liveness.graph import TransitionGraph
 
 MAX_DENOMINATOR = 1 << 40
@@ -39,11 +39,10 @@ class ExploredMdp:
             action.name: replace(action, rate=rates.get(action.name, action.rate)) for action in run.model._meta.actions
         }
         self.system = run.kernel.system
-        label_arguments = {
-            name: (*_significant_arguments(action), *action.fairness_args) if action.drawn else action.fairness_args
-            for name, action in self.action_by_name.items()
-            if action.drawn or action.fairness_args
-        }
+        label_arguments = fairness_arguments(self.model)
+        for name, action in self.action_by_name.items():
+            if action.drawn:
+                label_arguments[name] += tuple(_significant_arguments(action))
         self.graph = TransitionGraph(run.search, label_arguments, cache_dir, loops=True)
         self.sink, self.start = self.graph.state_count, self.graph.state_count + 1
         self.unknown: Mask = np.arange(self.start + 1) >= run.search.stats.expanded
@@ -70,7 +69,7 @@ class ExploredMdp:
         for row in rows:
             ends.append(ends[-1] + len(row))
         initial = np.array([pair for row in rows for pair in row.items()], np.int64).reshape(-1, 2)
-        fairness = FairnessGroups(self.system, graph.label_ranges, self._fairness_constraints(), self.model).table
+        groups, strong = self._fairness_groups()
         mdp = SparseMdp.from_csr(
             np.concatenate([labels.weights[label], initial[:, 1]]),
             np.concatenate([np.where(targets == NO_TARGET, self.sink, targets), initial[:, 0]]),
@@ -78,17 +77,24 @@ class ExploredMdp:
             self.start + 1,
             owner=np.concatenate([key[first] // labels.count, np.full(len(rows), self.start)]),
             rates=np.concatenate([labels.rates[label[first]], np.ones(len(rows), np.int64)]),
-            groups=np.concatenate([fairness.groups[label[first]].astype(np.int64), np.zeros(len(rows), np.int64)]),
-            strong=fairness.strong.astype(bool),
+            groups=groups[np.concatenate([label[first], np.full(len(rows), graph.stutter_label)])],
+            strong=strong,
         )
         return mdp, np.concatenate([labels.actions[label[first]], np.full(len(rows), -1)])
 
-    def _fairness_constraints(self) -> FairnessMap:
-        """Return the declared fairness constraints, ignoring random arguments, which are fair with probability 1."""
-        return {
-            name: replace(rule, per=tuple(arg for arg in rule.per if arg not in self.action_by_name[name].drawn))
-            for name, rule in declared_fairness(self.model).items()
-        }
+    def _fairness_groups(self) -> tuple[Ints, Mask]:
+        """Return a row of fairness groups for each label, and whether each group is strong."""
+        constraints = []
+        for constraint in self.model._meta.fairness:
+            # Random arguments are fair with probability 1.
+            drawn = {name for action in constraint.actions for name in self.action_by_name[action].drawn}
+            constraints.append(replace(constraint, per=tuple(name for name in constraint.per if name not in drawn)))
+        columns = []
+        strong: list[int] = []
+        for table in EdgeLabels(self.model, self.system, self.graph.label_ranges).fairness_tables(constraints):
+            columns.append(np.where(table.groups, table.groups.astype(np.int64) + len(strong), 0))
+            strong += table.strong.tolist()
+        return np.column_stack(columns), np.array(strong, bool)
 
     def _initial_choices(self) -> list[dict[int, int]]:
         """Return the choices of the `@init` methods, each as a map from initial state to weight."""

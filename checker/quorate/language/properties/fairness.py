@@ -21,14 +21,22 @@ class FairnessSpec:
     actions: tuple[str, ...]
     per: tuple[str, ...] = ()
     where: Filter | None = None
+    process: str = ""
+    """The name of the process whose `fair=` declares the constraint, if any."""
 
     @property
     def name(self) -> str:
         """A display name, such as "start or stop where is_urgent"."""
+        if self.process:
+            return self.process
         names, where = " or ".join(self.actions), getattr(self.where, "__name__", "")
         if self.where is None:
             return names
         return f"{names} where {where}" if where.isidentifier() else f"a part of {names}"
+
+    def significant_arguments(self, action: Action) -> tuple[str, ...]:
+        """Return the arguments of one of the `actions` that decide whether and where a step counts."""
+        return self.per if self.where is None else action.arg_names
 
 
 def weak(*actions: ActionDeclaration | str, per: str | Sequence[str] = (), where: Filter | None = None) -> FairnessSpec:
@@ -59,15 +67,37 @@ def _action_names(strength: str, actions: tuple[Any, ...]) -> tuple[str, ...]:
     return names
 
 
-def apply_fairness(actions: Iterable[Action], declared: object) -> tuple[Action, ...]:
-    """Apply a model's `fairness` list to its actions. Raise DeclarationError for an invalid entry."""
-    by_name = {action.name: action for action in actions}
+def collect_fairness(actions: Sequence[Action], declared: object) -> tuple[FairnessSpec, ...]:
+    """Return all constraints of a model, from its decorators and its `fairness` list, in the order of the actions.
+
+    A step of a process can be in two constraints, and must satisfy both. Raises DeclarationError for an invalid entry.
+    """
+    members: dict[FairnessSpec, list[str]] = {}
+    for action in actions:
+        if action.fair is not None:
+            own = () if action.fair_as else (action.name,)
+            shared = FairnessSpec(action.fair, own, action.fair_per, process=action.fair_as)
+            members.setdefault(shared, []).append(action.name)
+    decorated = [dataclasses.replace(spec, actions=tuple(names)) for spec, names in members.items()]
+    positions = {action.name: position for position, action in enumerate(actions)}
+    constraints = [*decorated, *_listed_fairness(actions, declared)]
+    return tuple(sorted(constraints, key=lambda spec: min(positions[name] for name in spec.actions)))
+
+
+def with_listed_fairness(action: Action, constraints: Iterable[FairnessSpec]) -> Action:
+    """Return the action with the `fair` and `fair_per` that users see in `model.actions`."""
+    own = next((spec for spec in constraints if action.name in spec.actions and not spec.process), None)
+    return action if own is None else dataclasses.replace(action, fair=own.strength, fair_per=own.per)
+
+
+def _listed_fairness(actions: Iterable[Action], declared: object) -> Sequence[FairnessSpec]:
+    """Validate and return the entries of a `fairness` list."""
     if isinstance(declared, set | frozenset) and any(isinstance(entry, FairnessSpec) for entry in declared):
         raise DeclarationError("Q011", "fairness must be a list, not a set", "write fairness = [weak(start, stop)]")
     if not isinstance(declared, list | tuple) or not any(isinstance(entry, FairnessSpec) for entry in declared):
         # The model uses the name `fairness` for something else.
-        return tuple(by_name.values())
-    # A process step may get its own fairness in addition to that of its process.
+        return ()
+    by_name = {action.name: action for action in actions}
     assigned = {name for name, action in by_name.items() if action.fair is not None and not action.fair_as}
     for group in declared:
         if not isinstance(group, FairnessSpec):
@@ -85,7 +115,4 @@ def apply_fairness(actions: Iterable[Action], declared: object) -> tuple[Action,
                 hint = f"its arguments are {', '.join(action.arg_names)}" if action.arg_names else "it has no arguments"
                 raise DeclarationError("Q011", f"{missing[0]} is not an argument of {name}", hint)
             assigned.add(name)
-            by_name[name] = dataclasses.replace(
-                action, fair=group.strength, fair_per=group.per, fair_filter=group.where, fair_as=group.name
-            )
-    return tuple(by_name.values())
+    return declared

@@ -6,7 +6,8 @@ state graph is searched directly. Otherwise the product of the graph and the aut
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import itertools
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -39,11 +40,22 @@ class FairCycleQuery:
     meets_bound: bool
     refuted: StateMask | None = None
 
-    def find_fair_states(self, fairness: FairnessTable) -> StateMask:
-        """Return the states that are on a fair, accepting cycle."""
+    def find_fair_states(self, fairness: Sequence[FairnessTable]) -> StateMask:
+        """Return the states that are on an accepting cycle that is fair under all the tables."""
+        inside = self.inside
+        # Once no table removes a state, a cycle through all edges of a remaining component satisfies every table.
+        satisfied = 0
+        tables = itertools.cycle(fairness)
+        while satisfied < len(fairness):
+            fair = self._fair_under(next(tables), inside)
+            satisfied = 1 if (inside & ~fair).any() else satisfied + 1
+            inside = fair
+        return inside
+
+    def _fair_under(self, table: FairnessTable, inside: StateMask) -> StateMask:
         if self.graph.permutations is not None:
-            return find_fair_orbits(self.graph, self.inside, fairness, self.acceptance, self.required)
-        return self.graph.find_fair_states(self.inside, fairness, self.acceptance, self.required)
+            return find_fair_orbits(self.graph, inside, table, self.acceptance, self.required)
+        return self.graph.find_fair_states(inside, table, self.acceptance, self.required)
 
 
 class CycleQueryBuilder:

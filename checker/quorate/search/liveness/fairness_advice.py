@@ -5,20 +5,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.timers import is_generated_tick
-from quorate.search.liveness.fairness import FairnessConstraint, FairnessMap, FairnessOracle
+from quorate.search.liveness.fairness_inference import Constraints, FairnessOracle, redeclared
 
 FairnessEdits = tuple[tuple[str, tuple[str, ...]], ...]
 """Suggested declarations, each with the names of the methods that need it."""
 
 
-def suggest_fairness_edits(
-    missing: FairnessMap, declared: FairnessMap, model: Model, holds: FairnessOracle
-) -> FairnessEdits | None:
+def suggest_fairness_edits(missing: Constraints, model: Model, holds: FairnessOracle) -> FairnessEdits | None:
     """Return the declarations that add the missing fairness to a model, or None if they cannot be written."""
     transactions: Mapping[str, tuple[str, str]] = getattr(model, "_made_steps", None) or {}
     processes = {name: member for name, member in model._declared.items() if isinstance(member, Process)}
@@ -30,60 +27,69 @@ def suggest_fairness_edits(
 
     decorators: dict[str, list[str]] = {}
     added, others = [], []
-    for name, rule in _merge_step_fairness(
-        missing, declared, _method_fairness_options(model, processes, transactions), holds
-    ).items():
+    declared = model._meta.fairness
+    options = _method_fairness_options(model, processes, transactions)
+    for rule in _merge_step_fairness(missing, declared, options, holds):
+        name = rule.name
         if name in listed:
-            others.append(f"{rule.format_list_entry(name)} in place of {name}'s entry in fairness")
+            others.append(f"{_as_list_entry(rule)} in place of {name}'s entry in fairness")
         elif type(model).fault_actions.get(name) == "restart":
             others.append("a restart after every crash, which --faults does not guarantee,")
         elif name not in undecorated:
-            decorators.setdefault(str(rule), []).append(name)
-        elif name in declared and not declared[name].group_name:
+            decorators.setdefault(_as_decorator_arguments(rule), []).append(name)
+        elif any(constraint.name == name for constraint in declared):
             # The `fairness` list cannot override the fairness of a transaction.
             return None
         else:
-            added.append(rule.format_list_entry(name))
+            added.append(_as_list_entry(rule))
     if added:
         others.insert(0, f"{', '.join(added)} added to fairness" if entries else f"fairness = [{', '.join(added)}]")
     return (*((text, tuple(names)) for text, names in decorators.items()), *((text, ()) for text in others))
 
 
-MethodOptions = Mapping[str, Mapping[Strength, FairnessMap]]
-"""For each process and transaction, the constraints that `fair="weak"` and `fair="strong"` put on its steps."""
+def _as_decorator_arguments(rule: FairnessSpec) -> str:
+    per = ", ".join(f'"{name}"' for name in rule.per)
+    return f'fair="{rule.strength}"' + (f", fair_per=({per},)" if per else "")
+
+
+def _as_list_entry(rule: FairnessSpec) -> str:
+    per = ", ".join(f'"{argument}"' for argument in rule.per)
+    suffix = f", per=({per})" if len(rule.per) > 1 else f", per={per}" if per else ""
+    return f'{rule.strength}("{rule.name}"{suffix})'
 
 
 def _method_fairness_options(
     model: Model, processes: Mapping[str, Process], transactions: Mapping[str, tuple[str, str]]
-) -> MethodOptions:
-    actions = {action.name: action for action in model._meta.actions}
-    methods: dict[str, dict[Strength, dict[str, FairnessConstraint]]] = {}
-    strengths: tuple[Strength, ...] = ("weak", "strong")
-    for fair in strengths:
-        for name, process in processes.items():
-            per = tuple(process.arguments)
-            methods.setdefault(name, {})[fair] = {
-                step: FairnessConstraint(fair, per, replace(actions[step], fair=fair, fair_per=per, fair_as=name))
-                for step in process.steps
-            }
-        for step, (name, client) in transactions.items():
-            if step in getattr(model, "_plan_dependent_steps", ()):
-                continue
-            methods.setdefault(name, {}).setdefault(fair, {})[step] = FairnessConstraint(fair, (client,))
+) -> Mapping[str, Constraints]:
+    """Return, for each process and transaction, the constraints that `fair="weak"` puts on its steps."""
+    methods = {
+        name: [FairnessSpec("weak", tuple(process.steps), tuple(process.arguments), process=name)]
+        for name, process in processes.items()
+    }
+    for step, (name, client) in transactions.items():
+        if step not in getattr(model, "_plan_dependent_steps", ()):
+            methods.setdefault(name, []).append(FairnessSpec("weak", (step,), (client,)))
     return methods
 
 
 def _merge_step_fairness(
-    missing: FairnessMap, declared: FairnessMap, methods: MethodOptions, holds: FairnessOracle
-) -> FairnessMap:
+    missing: Constraints, declared: Constraints, methods: Mapping[str, Constraints], holds: FairnessOracle
+) -> Constraints:
     """Replace fairness on single steps with fairness on their process or transaction, where that suffices."""
-    tried, result = dict(missing), dict(missing)
-    for name, options in methods.items():
-        strengths = {missing[step].fair for step in options["weak"] if step in missing}
-        for fair, steps in options.items() if strengths else ():
-            if (fair == "strong" or "strong" not in strengths) and holds({**declared, **tried, **steps}):
-                tried |= steps
-                result = {other: constraint for other, constraint in result.items() if other not in steps}
-                result[name] = FairnessConstraint(fair)
+    tried = missing
+    suggested = missing
+    for name, weak_option in methods.items():
+        steps = {step for constraint in weak_option for step in constraint.actions}
+        replaced = [rule for rule in missing if rule.name in steps]
+        if not replaced:
+            continue
+        strong_option = [replace(constraint, strength="strong") for constraint in weak_option]
+        needs_strong = any(rule.strength == "strong" for rule in replaced)
+        for option in [strong_option] if needs_strong else [weak_option, strong_option]:
+            changes = [*(rule for rule in tried if rule not in replaced), *option]
+            if holds(redeclared(declared, changes)):
+                tried = changes
+                on_method = FairnessSpec(option[0].strength, (name,))
+                suggested = [*(rule for rule in suggested if rule not in replaced), on_method]
                 break
-    return result
+    return suggested

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import numpy as np
@@ -62,16 +62,17 @@ def close_lassos(
     graph: TransitionGraph,
     paths: tuple[tuple[int, ...], ...],
     fair: StateMask,
-    fairness: FairnessTable,
+    fairness: Sequence[FairnessTable],
     acceptance: AcceptanceBits | None,
     required: int,
 ) -> Iterator[Lasso]:
     """Extend each path to a lasso with a short, fair, accepting cycle. The paths must end in `fair`, the states on such
     cycles, whose components are in `graph.scc_ids`."""
-    threads = None if graph.permutations is None else list(thread_graphs(graph, fair, fairness))
+    threads = [None if graph.permutations is None else list(thread_graphs(graph, fair, table)) for table in fairness]
     for path in paths:
         inside = fair & (graph.scc_ids == graph.scc_ids[path[-1]])
-        yield _FairCycleBuilder(graph, path[-1], inside, fairness, acceptance, required, threads).build_lasso(path)
+        goals = [_FairnessGoals(graph, path[-1], *layer) for layer in zip(fairness, threads, strict=True)]
+        yield _FairCycleBuilder(graph, path[-1], inside, goals, acceptance, required).build_lasso(path)
 
 
 def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
@@ -88,33 +89,29 @@ def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
     return Lasso(tuple(prefix), tuple(loop), tuple(move for (label, _), move in steps if label != graph.stutter_label))
 
 
-class _FairCycleBuilder:
-    """A greedy builder of a fair cycle: it visits the nearest unmet goal until none is left, then closes the loop.
+class _FairnessGoals:
+    """The groups of one table that a cycle from `entry` has yet to take or, if they are weakly fair, to disable.
 
-    On a quotient graph, `threads` has the thread graphs of all fairness groups, and the sets of groups are renamed at
-    each step to match the current representative.
+    On a quotient graph, `threads` has the thread graphs of all groups, and the sets of groups are renamed at each step
+    to match the current representative.
     """
 
     def __init__(
-        self,
-        graph: TransitionGraph,
-        entry: int,
-        inside: StateMask,
-        fairness: FairnessTable,
-        acceptance: AcceptanceBits | None,
-        required: int,
-        threads: list[ThreadGraph] | None,
+        self, graph: TransitionGraph, entry: int, fairness: FairnessTable, threads: list[ThreadGraph] | None
     ) -> None:
+        self.graph = graph
+        self.fairness = fairness
         self.threads = threads
         self.group_swaps = (
             None if graph.permutations is None else graph.permutations.group_swaps(fairness.groups, fairness.strong)
         )
-        self.graph, self.entry, self.inside, self.fairness = graph, entry, inside, fairness
         self.pending_weak = {group for group in self.enabled_groups(entry) if not fairness.strong[group]}
         self.pending_strong: set[int] = set()
         self.taken: set[int] = set()
-        self.acceptance, self.missing_bits = acceptance, required
-        self.record_state(entry)
+
+    @property
+    def pending(self) -> set[int]:
+        return self.pending_weak | self.pending_strong
 
     def enabled_groups(self, state: int) -> set[int]:
         """Return the fairness groups enabled in a state. Pruned steps count as enabled."""
@@ -125,8 +122,6 @@ class _FairCycleBuilder:
         enabled = self.enabled_groups(state)
         self.pending_weak &= enabled
         self.pending_strong |= {group for group in enabled if self.fairness.strong[group]} - self.taken
-        if self.acceptance is not None:
-            self.missing_bits &= ~int(self.acceptance[state])
 
     def record_step(self, edge: int) -> None:
         group = int(self.fairness.groups[self.graph.labels[edge]])
@@ -141,9 +136,36 @@ class _FairCycleBuilder:
                 {renamed[group] for group in groups} for groups in (self.pending_weak, self.pending_strong, self.taken)
             )
 
+
+class _FairCycleBuilder:
+    """A greedy builder of a fair cycle: it visits the nearest unmet goal until none is left, then closes the loop."""
+
+    def __init__(
+        self,
+        graph: TransitionGraph,
+        entry: int,
+        inside: StateMask,
+        fairness: Sequence[_FairnessGoals],
+        acceptance: AcceptanceBits | None,
+        required: int,
+    ) -> None:
+        self.graph = graph
+        self.entry = entry
+        self.inside = inside
+        self.fairness = fairness
+        self.acceptance = acceptance
+        self.missing_bits = required
+        self.record_state(entry)
+
+    def record_state(self, state: int) -> None:
+        for goals in self.fairness:
+            goals.record_state(state)
+        if self.acceptance is not None:
+            self.missing_bits &= ~int(self.acceptance[state])
+
     @property
     def all_goals_met(self) -> bool:
-        return not self.pending_weak and not self.pending_strong and not self.missing_bits
+        return not any(goals.pending for goals in self.fairness) and not self.missing_bits
 
     def build_lasso(self, prefix: tuple[int, ...]) -> Lasso:
         graph, edges = self.graph, list[int]()
@@ -155,7 +177,8 @@ class _FairCycleBuilder:
                 raise InternalError("a component marked as fair has no fair cycle", hint=BUG_REPORT_HINT)
             for edge in path:
                 state = int(graph.targets[edge])
-                self.record_step(edge)
+                for goals in self.fairness:
+                    goals.record_step(edge)
                 self.record_state(state)
             edges += path
         loop = tuple(zip(graph.labels[edges].tolist(), graph.targets[edges].tolist(), strict=True))
@@ -167,10 +190,13 @@ class _FairCycleBuilder:
         if self.all_goals_met:
             return GraphBfs(self.graph, self.inside, end=self.entry).edges_to_goal([start])
         wanted = None if self.acceptance is None else (self.acceptance & np.uint16(self.missing_bits)) != 0
-        pending = self.pending_weak | self.pending_strong
-        if self.threads is None:
-            return GraphBfs(self.graph, self.inside, wanted, self.fairness, pending).edges_to_goal([start])
-        paths = [threads.path_to_goal(start, pending) for threads in self.threads]
-        if self.missing_bits:
+        paths = []
+        for goals in self.fairness:
+            if goals.threads is None:
+                search = GraphBfs(self.graph, self.inside, wanted, goals.fairness, goals.pending)
+                paths.append(search.edges_to_goal([start]))
+            else:
+                paths += [threads.path_to_goal(start, goals.pending) for threads in goals.threads]
+        if self.missing_bits and self.graph.permutations is not None:
             paths.append(GraphBfs(self.graph, self.inside, wanted).edges_to_goal([start]))
         return min(filter(None, paths), key=len, default=None)

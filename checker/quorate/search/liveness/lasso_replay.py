@@ -26,7 +26,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.state import State, Transition
-from quorate.search.liveness.fairness import FairnessGroups
+from quorate.search.liveness.fairness import EdgeLabels
 from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.lasso import Lasso
 from quorate.search.liveness.quotient import QuotientGraph
@@ -36,8 +36,11 @@ from quorate.search.replay import TraceReplayer
 class LassoReplay:
     """A converter from paths and lassos in the state graph to validated traces."""
 
-    def __init__(self, model: Model, graph: TransitionGraph, groups: FairnessGroups) -> None:
-        self.model, self.graph, self.search, self.groups = model, graph, graph.search, groups
+    def __init__(self, model: Model, graph: TransitionGraph, labels: EdgeLabels) -> None:
+        self.model = model
+        self.graph = graph
+        self.search = graph.search
+        self.labels = labels
         self.replay = TraceReplayer(model, self.search.kernel, self.search, ())
 
     def error_trace(self, path: tuple[int, ...], condition: Callable[..., Any]) -> Trace:
@@ -103,7 +106,7 @@ class LassoReplay:
         else:
             loop = [(label, self.search.store.state(target)) for label, target in lasso.loop]
         for label, target in loop:
-            action, arguments = self.groups.decode_label(label)
+            action, arguments = self.labels.decode(label)
             new = self.replay.decode(target)
             candidates = (
                 step for step in self.model._interpreter.transitions(states[-1], only=action) if step.state == new

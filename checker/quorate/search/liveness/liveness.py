@@ -22,22 +22,21 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.properties.ltl import Predicate, propositional_premise
 from quorate.language.refinement import Refinement
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.buchi import AutomatonTooLarge
 from quorate.search.liveness.fair_cycles import CycleQueryBuilder, FairCycleQuery, evaluate_state_formula
-from quorate.search.liveness.fairness import (
-    FairnessGroups,
-    FairnessMap,
+from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
+from quorate.search.liveness.fairness_advice import suggest_fairness_edits
+from quorate.search.liveness.fairness_inference import (
+    Constraints,
     FairnessOracle,
-    declared_fairness,
-    fairness_arguments,
     find_missing_fairness,
     minimize_fairness,
-    strongest_fairness,
+    redeclared,
 )
-from quorate.search.liveness.fairness_advice import suggest_fairness_edits
 from quorate.search.liveness.graph import StateMask, TransitionGraph
 from quorate.search.liveness.lasso import Lasso, bfs_path, close_lassos, shortest_paths, to_model_lasso
 from quorate.search.liveness.lasso_replay import LassoReplay
@@ -66,14 +65,15 @@ class LivenessChecker:
     ) -> None:
         self.model, self.search, self.cuts, self.stopped = model, search, cuts, stopped
         self.system = search.kernel.system
-        self.constraints = declared_fairness(model)
+        self.constraints = model._meta.fairness
         graph_class = TransitionGraph if search.canonicalizer is None else QuotientGraph
         self.graph = graph_class(search, fairness_arguments(model), cache_dir)
-        self.groups = FairnessGroups(self.system, self.graph.label_ranges, self.constraints, model)
+        self.labels = EdgeLabels(model, self.system, self.graph.label_ranges)
+        self.fairness = self.labels.fairness_tables(self.constraints)
         self.temporal = temporal
         self.queries = CycleQueryBuilder(self.graph, cache_dir)
         self.cache_dir = cache_dir
-        self.replay = LassoReplay(model, self.graph, self.groups)
+        self.replay = LassoReplay(model, self.graph, self.labels)
         conditions = tuple(condition for prop in self.system.temporal for condition in prop.conditions)
         system = replace(self.system, actions=(), constraints=(), properties=conditions)
         quick = search.kernel.code.quick
@@ -106,7 +106,7 @@ class LivenessChecker:
         if query.refuted is not None and query.refuted.any():
             # A finite prefix refutes the property, even if its continuations cross a bound.
             return Violated(self._prefix_counterexample(prop, query, query.refuted)), ()
-        fair = query.find_fair_states(self.groups.table)
+        fair = query.find_fair_states(self.fairness)
         if fair.any():
             return Violated(self._lasso_counterexample(prop, query, fair)), ()
         verdict = self._verdict_without_cycle(prop, query)
@@ -116,8 +116,7 @@ class LivenessChecker:
 
     def _required_fairness(self, query: FairCycleQuery) -> tuple[FairAction, ...]:
         required = minimize_fairness(self.constraints, self._fairness_oracle(query))
-        by_name = {entry.group_name or name: entry for name, entry in required.items()}
-        return tuple(FairAction(name, entry.fair, entry.per) for name, entry in by_name.items() if entry.fair)
+        return tuple(FairAction(entry.name, entry.strength, entry.per) for entry in required)
 
     def _verdict_without_cycle(self, prop: Property, query: FairCycleQuery) -> Verdict:
         """Return the verdict when no fair cycle violates the property. It is inconclusive if a temporal obligation is
@@ -165,7 +164,7 @@ class LivenessChecker:
             if is_unknown:
                 return Inconclusive(BoundsHit(tuple(checker.limiting_bounds)))
             for query in checker.starvation_queries():
-                fair = query.find_fair_states(self.groups.table)
+                fair = query.find_fair_states(self.fairness)
                 if fair.any():
                     return Violated(
                         self.replay.refinement_trace(prop, self._shortest_lasso(query, fair), is_infinite=True)
@@ -183,7 +182,7 @@ class LivenessChecker:
     def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
         """Return a lasso with the shortest possible prefix, breaking ties by the length of the cycle."""
         graph, paths = query.graph, self._paths_to_nearest(query, fair)
-        lassos = close_lassos(graph, paths, fair, self.groups.table, query.acceptance, query.required)
+        lassos = close_lassos(graph, paths, fair, self.fairness, query.acceptance, query.required)
         return to_model_lasso(graph, min(lassos, key=lambda lasso: len(lasso.loop)))
 
     def _prefix_counterexample(self, prop: Property, query: FairCycleQuery, refuted: StateMask) -> Trace:
@@ -204,23 +203,23 @@ class LivenessChecker:
         if self.graph.offsets[entry] == self.graph.offsets[entry + 1]:
             # No fairness constraint can move an execution out of a terminal state.
             return notes
-        graph, oracle = self.graph, self._fairness_oracle(query)
+        oracle = self._fairness_oracle(query)
         # Never suggest fairness for injected faults, only for recovery from them.
         faults = {name for name, kind in type(self.model).fault_actions.items() if kind not in ("restart", "heal")}
         faults.update(getattr(self.model, "_plan_dependent_steps", ()))
         candidates = tuple(
             action.name for action in self.model._meta.actions if action.kind != "init" and action.name not in faults
         )
-        strongest = strongest_fairness(graph.label_ranges, self.system, candidates)
+        strongest = [FairnessSpec("strong", (name,), self.labels.distinguished_arguments(name)) for name in candidates]
         # A cycle that survives the strongest fairness is much cheaper to find among the states of the known cycles.
         on_known_cycles = self._fairness_oracle(replace(query, inside=fair))
-        if not on_known_cycles({**self.constraints, **strongest}):
+        if not on_known_cycles(redeclared(self.constraints, strongest)):
             return [*notes, FailsUnderAnyFairness()] if on_known_cycles.budget >= 0 else notes
         missing = find_missing_fairness(self.constraints, strongest, oracle)
         if missing is None:
             # If the oracle ran out of budget, the answer is unknown.
             return [*notes, FailsUnderAnyFairness()] if oracle.budget >= 0 else notes
-        edits = suggest_fairness_edits(missing, self.constraints, self.model, oracle)
+        edits = suggest_fairness_edits(missing, self.model, oracle)
         if edits is None:
             return notes
         match self._verdict_without_cycle(prop, query):
@@ -231,9 +230,8 @@ class LivenessChecker:
         return [*notes, SuggestedFairness(edits, "inconclusive")]
 
     def _fairness_oracle(self, query: FairCycleQuery) -> FairnessOracle:
-        def holds(constraints: FairnessMap) -> bool:
-            groups = FairnessGroups(self.system, self.graph.label_ranges, constraints, self.model)
-            return not query.find_fair_states(groups.table).any()
+        def holds(constraints: Constraints) -> bool:
+            return not query.find_fair_states(self.labels.fairness_tables(constraints)).any()
 
         # On a quotient graph, a per-node constraint visits each edge once for every node.
         permutations = query.graph.permutations

@@ -22,8 +22,8 @@ from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.liveness.fair_cycles import FairCycleQuery
-from quorate.search.liveness.fairness import FairnessGroups, declared_fairness, fairness_arguments
-from quorate.search.liveness.graph import StateMask, TransitionGraph, array_addresses, packed_states
+from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
+from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph, array_addresses, packed_states
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates, StateMapper
 from quorate.search.liveness.refinement_codegen import RefinementKernel
@@ -105,16 +105,18 @@ class RefinementChecker:
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:
         """Yield, per abstract fairness group, a query for a concrete cycle that is unfair to that group."""
+        labels = EdgeLabels(self.abstract, self.search.kernel.system, self.abstract_graph.label_ranges)
+        for table in labels.fairness_tables(self.abstract._meta.fairness):
+            yield from self._starvation_queries(table)
+
+    def _starvation_queries(self, table: FairnessTable) -> Iterator[FairCycleQuery]:
         graph, abstract = self.graph, self.abstract_graph
-        groups = FairnessGroups(
-            self.search.kernel.system, abstract.label_ranges, declared_fairness(self.abstract), self.abstract
-        )
         sources, empty = abstract.edge_sources(np.uint32), np.zeros(graph.state_count, bool)
-        group_ids = groups.group_of_label[abstract.labels[: abstract.edge_count]]
+        group_ids = table.groups[abstract.labels[: abstract.edge_count]]
         subgraph = copy.copy(graph)
         subgraph.targets = np.empty(graph.edge_count, np.uint32)
-        abstract_arrays = array_addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label)
-        for group, is_strong in enumerate(groups.strong):
+        abstract_arrays = array_addresses(abstract.offsets, abstract.targets, abstract.labels, table.groups)
+        for group, is_strong in enumerate(table.strong):
             enabled = np.zeros(abstract.state_count, bool)
             enabled[sources[group_ids == group]] = True
             active: StateMask = enabled[self.images]

@@ -7,6 +7,7 @@ invariants, but here it would prove progress that never happens. Leaving out a f
 from __future__ import annotations
 
 import itertools
+import math
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cached_property
 from typing import Any
@@ -21,12 +22,13 @@ from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_
 from quorate.compiler import ir
 from quorate.data.reasons.liveness import FairnessNotUsed
 from quorate.data.verdict import FairAction
-from quorate.language.actions import Action
-from quorate.language.types import SetType
+from quorate.language.properties.fairness import FairnessSpec
+from quorate.language.types import NodeType, SetType
 from quorate.language.unbounded_int import has_unbounded_int
 from quorate.smt.terms import BoolTerm, and_, implies, not_
 from quorate.smt.values import CannotEncode
 
+MAX_ENUMERATED_STEPS = 64
 StepTest = Callable[[list[Value], list[Value]], BoolTerm]
 """A condition on the states before and after a step."""
 
@@ -38,21 +40,16 @@ class FairStep:
     arbitrary, and distinct from those of `solver.transition`.
     """
 
-    def __init__(self, solver: LivenessSolver, number: int, declared: Sequence[Action | None]) -> None:
-        action = declared[number]
-        assert action is not None
+    def __init__(self, solver: LivenessSolver, number: int, constraint: FairnessSpec) -> None:
+        actions = solver.system.actions
         self.solver = solver
         self.number = number
-        self.name = action.name
-        self.choices = solver.system.actions[number].choices
-        group = action.fair_as or action.name
-        members = {n: other for n, other in enumerate(declared) if other and (other.fair_as or other.name) == group}
-        self.rivals = list(members)
-        self.fairness = FairAction(group, str(action.fair), action.fair_per)
-        if action.fair_filter is not None:
+        self.name = actions[number].name
+        self.choices = actions[number].choices
+        self.rivals = [index for index, action in enumerate(actions) if action.name in constraint.actions]
+        self.fairness = FairAction(constraint.name, constraint.strength, constraint.per)
+        if constraint.where is not None:
             raise CannotEncode("`where=` selects only some of its steps")
-        if any((other.fair, other.fair_per) != (action.fair, action.fair_per) for other in members.values()):
-            raise CannotEncode(f"another fairness constraint is also named {group}")
         if any(has_unbounded_int(choice.domain.type) for choice in self.choices):
             raise CannotEncode("it has infinitely many arguments")
         # No action has a space in its name, so these constants differ from all others.
@@ -129,12 +126,25 @@ class FairStep:
             bound = [variable for variables, _, _ in shapes for variable in variables]
             yield bound, and_(*(guard for _, guard, _ in shapes)), [value for _, _, value in shapes]
 
+    @cached_property
+    def _enumerated_choices(self) -> list[ir.Choice]:
+        """The arguments that range over a few ordered nodes. z3 would not find instances such as `(i + 1) % 6`."""
+        choices = []
+        for choice in self.choices:
+            match choice.domain.type:
+                case NodeType(symmetric=False, size=int()):
+                    choices.append(choice)
+        count = math.prod(choice.domain.type.cardinality for choice in choices)
+        return choices if count <= MAX_ENUMERATED_STEPS else []
+
     def _can_quantify(self, choice: ir.Choice) -> bool:
         """Return True if each value that a quantifier visits is a real argument, or else disables the step."""
         return isinstance(choice.domain, ir.Elements) or _is_enumerable(self.solver.theory, choice.domain.type)
 
     def _argument_shapes(self, choice: ir.Choice) -> list[ValueShape]:
         kind, theory = choice.domain.type, self.solver.theory
+        if choice in self._enumerated_choices:
+            return [([], True, index) for index in range(kind.cardinality)]
         shapes: list[ValueShape] = list(theory.encoding(kind).shapes())
         if isinstance(choice.domain, ir.AllOf) and isinstance(kind, SetType):
             # z3 does not invent sets, so offer it the empty set and the full one.
@@ -153,15 +163,15 @@ def _closed(formula: BoolTerm) -> BoolTerm:
 
 def find_fair_steps(solver: LivenessSolver) -> tuple[list[FairStep], list[FairnessNotUsed]]:
     """Return the fair actions that a proof may rely on, and the reason for each of the others."""
-    by_name = {action.name: action for action in solver.model._meta.actions if action.kind != "init" and action.fair}
-    # A handler has one action in the IR for each message type and network.
-    declared = [by_name.get(action.name) for action in solver.system.actions]
     usable: list[FairStep] = []
     unused: list[FairnessNotUsed] = []
-    for number, action in enumerate(declared):
-        if action is not None:
+    # A handler has one action in the IR for each message type and network.
+    for number, action in enumerate(solver.system.actions):
+        for constraint in solver.model._meta.fairness:
+            if action.name not in constraint.actions:
+                continue
             try:
-                usable.append(FairStep(solver, number, declared))
+                usable.append(FairStep(solver, number, constraint))
             except (CannotEncode, z3.Z3Exception) as error:
                 unused.append(FairnessNotUsed(action.name, str(error)))
     return usable, list(dict.fromkeys(unused))

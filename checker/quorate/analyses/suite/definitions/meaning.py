@@ -23,7 +23,7 @@ from quorate.analyses.suite.definitions.slices import slice_function
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import join_names
-from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph, function_tree, method_function
 from quorate.language.declarations import Bool, Declaration, Members, Record
 from quorate.language.history.effects import history_variables, written_variable
@@ -90,19 +90,16 @@ class ModelSource:
 
     def fairness(self) -> tuple[Fingerprinted, ...]:
         """Return the fairness assumptions. Strong fairness is listed with the weak fairness that it implies."""
-        groups: dict[str, list[Action]] = {}
-        for action in sorted(self.model._meta.actions, key=lambda action: action.name):
-            if action.fair is not None:
-                groups.setdefault(action.fair_as or action.name, []).append(action)
+        actions = {action.name: action for action in self.model._meta.actions}
         assumptions = []
-        for name, actions in groups.items():
+        for spec in sorted(self.model._meta.fairness, key=lambda spec: min(spec.actions)):
             steps = [
-                (action.name, [argument in action.fair_per for argument in action.arg_names], action.fair_filter)
-                for action in actions
+                (name, [argument in spec.per for argument in actions[name].arg_names], spec.where)
+                for name in sorted(spec.actions)
             ]
-            per = f" for each {join_names(actions[0].fair_per)}" if actions[0].fair_per else ""
-            for strength in dict.fromkeys(("weak", actions[0].fair)):
-                assumptions.append(self.fingerprint(f"{strength} fairness of {name}{per}", (strength, steps)))
+            per = f" for each {join_names(spec.per)}" if spec.per else ""
+            for strength in dict.fromkeys(("weak", spec.strength)):
+                assumptions.append(self.fingerprint(f"{strength} fairness of {spec.name}{per}", (strength, steps)))
         return tuple(assumptions)
 
     def syntax(self, code: FunctionType | CodeSlice) -> CanonicalSyntax:
