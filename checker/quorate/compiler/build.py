@@ -81,6 +81,13 @@ class ModelBuild:
         """Return the build that includes the model's history variables: this one, if it omits none."""
         return self if self.model._keeps_history else self.cached(_build_with_history)
 
+    def without_history(self) -> ModelBuild:
+        """Undo `with_history`, whether it was applied to a build or to its model."""
+        base = type(self.model).__bases__[0]
+        if vars(base).get("_class_with_history") is not type(self.model):
+            return self
+        return self.cached(_build_of_class, base)
+
     def with_selected_lemmas(self, names: Sequence[str] | None) -> ModelBuild:
         """Return the build in which the lemmas among `names` are properties: this one, if there are none."""
         model = with_selected_lemmas(self.model, names)
@@ -89,6 +96,10 @@ class ModelBuild:
 
 def _build_with_history(build: ModelBuild) -> ModelBuild:
     return ModelBuild(with_history(build.model), build.cache_dir)
+
+
+def _build_of_class(build: ModelBuild, model: type[Model]) -> ModelBuild:
+    return ModelBuild(model(**build.model._meta.parameters_in_use), build.cache_dir)
 
 
 def _parameter_key(model: Model) -> tuple[tuple[str, Any], ...]:

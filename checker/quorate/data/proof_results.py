@@ -105,6 +105,12 @@ class ProofResult(Renderable):
         return tuple(map(parameterized.describe_proof_gap, self.gaps))
 
     @property
+    def uncompared(self) -> tuple[str, ...]:
+        """The live actions whose encoding the validation of some proof could not compare with Python."""
+        proofs = [*(item.proof for item in self.properties), *(item.proof for item in self.liveness)]
+        return tuple(dict.fromkeys(name for proof in proofs if proof is not None for name in proof.uncompared))
+
+    @property
     def exit_code(self) -> Exit:
         """The command-line exit code for the verdict."""
         return exit_code(self.verdict)

@@ -271,6 +271,14 @@ class Audit:
     seconds: float
 
 
+@dataclass(frozen=True)
+class Recheck:
+    """The second opinion of the Python interpreter on a search. It is incomplete if it exceeded its budget."""
+
+    is_complete: bool
+    seconds: float = field(compare=False)
+
+
 @dataclass(frozen=True, repr=False)
 class CheckResult(Renderable):
     """The result of a model check. It is truthy if every property holds.
@@ -283,7 +291,7 @@ class CheckResult(Renderable):
     distinct states. `along` is the scenario that constrained the search; a state counts once per position in it.
     `failing` is the type of the nodes that may crash or be partitioned. `uncaught_errors` lists the errors that
     ended a transaction in the explored steps. With `reduce`, `reductions` lists the searches, the counts are their
-    sums, and there is no coverage.
+    sums, and there is no coverage. `recheck` is None if the search claims nothing that the interpreter could confirm.
     """
 
     model: str
@@ -309,6 +317,7 @@ class CheckResult(Renderable):
     failing: str | None = None
     uncaught_errors: tuple[UncaughtError, ...] = ()
     reductions: tuple[ReducedSearch, ...] = ()
+    recheck: Recheck | None = None
 
     @property
     def is_reduced(self) -> bool:

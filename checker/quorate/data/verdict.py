@@ -156,7 +156,8 @@ class Proof:
 
     A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
     step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty. The proof of a
-    liveness property also assumes `fairness`.
+    liveness property also assumes `fairness`. `uncompared` names the live actions whose parameterized encoding
+    translation validation could not compare with Python.
     """
 
     status: str
@@ -171,6 +172,7 @@ class Proof:
     possible_failures: tuple[str, ...] = ()
     scope: ProofScope = field(default_factory=ProofScope)
     fairness: tuple[FairAction, ...] = ()
+    uncompared: tuple[str, ...] = ()
 
     @property
     def reason(self) -> str:

@@ -79,6 +79,7 @@ def check_to_data(
         "along": result.along,
         "failing": result.failing,
         "walks": None if result.walks is None else asdict(result.walks),
+        "rechecked": None if result.recheck is None else result.recheck.is_complete,
         "audit": None if result.audit is None else asdict(result.audit),
         "growth": [
             {"variable": g.variable, "depths": list(g.depths), "values": list(g.values), "states": list(g.states)}

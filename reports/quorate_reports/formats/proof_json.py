@@ -98,6 +98,7 @@ def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
         "scope": scope_to_data(proof.scope),
         "bounds": list(proof.bounds),
         "possible_failures": list(proof.possible_failures),
+        "uncompared": list(proof.uncompared),
         "seconds": proof.seconds,
         "lemmas": list(proof.lemmas),
         "cti": None if proof.cti is None else _cti_to_data(proof.cti),

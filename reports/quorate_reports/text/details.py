@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import SuggestProve, describe_note
-from quorate.data.results import Audit, CheckResult, PropertyResult, action_labels
+from quorate.data.results import Audit, CheckResult, PropertyResult, Recheck, action_labels
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
 from quorate_reports.text.console import DIM, WARN, TextPage
@@ -63,8 +63,16 @@ def write_statistics(page: TextPage, result: CheckResult) -> None:
     page.line(("memory  ", DIM), f"{format_bytes(result.memory_bytes)}{speed}")
     if result.symmetry is not None:
         page.line(("symmetry  ", DIM), format_symmetry(result.symmetry), hang=10)
+    if result.recheck is not None:
+        page.line(("recheck ", DIM), _format_recheck(result.recheck, is_audited=result.audit is not None), hang=8)
     if result.audit is not None:
         _write_cross_check_summary(page, result.audit)
+
+
+def _format_recheck(recheck: Recheck, *, is_audited: bool) -> str:
+    if recheck.is_complete:
+        return f"completed: plain Python agrees; {format_duration(recheck.seconds)}"
+    return "not completed within its budget" + ("" if is_audited else "; --audit raises the budget")
 
 
 def _format_liveness_time(result: CheckResult) -> str:
@@ -76,7 +84,7 @@ def _format_liveness_time(result: CheckResult) -> str:
 def _format_z3_wait(result: CheckResult) -> str:
     """Format the time spent waiting for z3 after the search, or return "" if it is negligible."""
     seconds = result.seconds
-    audit_time = 0.0 if result.audit is None else result.audit.seconds
+    audit_time = sum(opinion.seconds for opinion in (result.audit, result.recheck) if opinion is not None)
     wait = seconds.total - seconds.load - seconds.compile - seconds.explore - seconds.liveness - audit_time
     return (
         f", waiting for z3 {format_duration(wait)}"

@@ -24,12 +24,14 @@ from quorate.language.unbounded_int import reject_unbounded_ints
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
+    from quorate.analyses.check.recheck.recheck import Counted
     from quorate.analyses.disk_search.explore import DiskExploration
     from quorate.analyses.prove.background_prover import BackgroundProver
     from quorate.codegen.packing.layout import LayoutReport
     from quorate.compiler.build import ModelBuild
     from quorate.search.exploration import Exploration, SearchOptions
     from quorate.search.results import ExploredSpace
+    from quorate.search.verdicts import CheckResultBuilder
 
 
 def check(
@@ -87,8 +89,9 @@ def check(
 
     With `z3_time`, a background process tries to prove the invariants during a long search. If no violation is found,
     `check` waits up to that many seconds for the proofs, and sets `cannot_fail` on invariants that hold in every
-    type-correct state. `audit` cross-checks the explored states with CPython and z3. `with_digest` adds a digest of the
-    set of states. `along="time_out(s1), ..., become_leader(s1), ..."` restricts the search to executions that take
+    type-correct state. CPython repeats a small search as a second opinion; `audit` raises the budget for that, and also
+    cross-checks a sample of the explored states with CPython and z3. `with_digest` adds a digest of the set of states.
+    `along="time_out(s1), ..., become_leader(s1), ..."` restricts the search to executions that take
     these steps in this order, with other steps allowed only at `...`.
 
     `store` is a directory for a search that does not fit in memory; it supports state and step properties only.
@@ -161,6 +164,7 @@ def _run_pipeline(build: ModelBuild, properties: Sequence[str] | None, options: 
 
         if options.audit:
             result = _with_audit(result, run)
+        result = _with_recheck(result, build.model, selected, options, _counted_by(run, verdicts))
         if options.with_digest:
             result = replace(result, digest=_digest_visited_states(engine.search, build.cache_dir))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
@@ -210,6 +214,7 @@ def _check_variant(
         validate_reduce_options(options, selected, along)
         _validate_store_options(options, selected)
         result = check_reduced(build, selected, options)
+        result = _with_recheck(result, build.model, selected, options, "reduced states")
     else:
         from quorate.analyses.check.scenario_check import ScenarioChecker
 
@@ -257,6 +262,25 @@ def _digest_visited_states(search: ExploredSpace, cache_dir: Path) -> str:
         sizes = None if search.canonicalizer is None else search.canonicalizer.orbit_sizes_at(address, count)
         total += int(digest_states(search.kernel.system.variables, address, count, cache_dir, sizes), 16)
     return f"{total % 2**64:016x}"
+
+
+def _counted_by(run: Exploration, verdicts: CheckResultBuilder) -> Counted:
+    if verdicts.stopped is not None:
+        return "a part"
+    return "some transient states" if run.skips_transient else "all states"
+
+
+def _with_recheck(
+    result: CheckResult, model: Model, selected: Sequence[Property], options: SearchOptions, counted: Counted
+) -> CheckResult:
+    """Attach the interpreter's second opinion. Raises InternalError if it differs."""
+    from quorate.analyses.check.recheck.budget import RecheckBudget
+    from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, recheck
+
+    elapsed = result.seconds.total + result.seconds.liveness + (result.audit.seconds if result.audit else 0)
+    deadline = Deadline(options.limits.time_left(elapsed), options.interrupted)
+    budget = RecheckBudget(AUDIT_WORK if options.audit else DEFAULT_WORK, deadline)
+    return replace(result, recheck=recheck(model, selected, result, counted, budget))
 
 
 def _with_audit(result: CheckResult, run: Exploration) -> CheckResult:

@@ -26,12 +26,13 @@ from quorate.smt.statements import SymbolicStep
 @dataclass(frozen=True)
 class ProofAssumptions:
     """The bounds, possible step failures and scope shared by all proofs from one induction. Only a liveness proof
-    assumes `fairness`."""
+    assumes `fairness`. The encoding of the `uncompared` actions is trusted without validation."""
 
     bounds: tuple[ProofBound, ...] = ()
     failures: tuple[PossibleFailure, ...] = ()
     scope: ProofScope = dataclasses.field(default_factory=ProofScope)
     fairness: tuple[FairAction, ...] = ()
+    uncompared: tuple[str, ...] = ()
 
     def annotate(self, proof: Proof) -> Proof:
         """Return the proof with these assumptions recorded, if it succeeded."""
@@ -45,6 +46,7 @@ class ProofAssumptions:
             possible_failures=tuple(kinds),
             scope=self.scope,
             fairness=self.fairness,
+            uncompared=self.uncompared,
             for_any=proof.for_any and not self.scope.is_restricted,
         )
 
@@ -61,6 +63,7 @@ class ProofAssumptions:
             tuple(dict.fromkeys((*self.failures, *other.failures))),
             self.scope if self.scope.free else other.scope,
             tuple(dict.fromkeys((*self.fairness, *other.fairness))),
+            tuple(dict.fromkeys((*self.uncompared, *other.uncompared))),
         )
 
 

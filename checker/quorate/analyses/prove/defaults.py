@@ -15,8 +15,11 @@ LIVENESS_SECONDS = 1.0
 
 
 def lemma_seconds(max_time: float | None) -> float:
-    """Return the work budget for lemma inference in a proof with this time limit."""
-    return LEMMA_SECONDS if max_time is None else float(max_time)
+    """Return the work budget for lemma inference in a proof with this time limit.
+
+    The limit never lowers the budget, because a fast machine can do all that work in time.
+    """
+    return max(LEMMA_SECONDS, max_time or 0.0)
 
 
 def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ...]:

@@ -26,6 +26,9 @@ from quorate.host.interrupt import DeferredInterrupt
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 
+DEFAULT_SECONDS = 600.0
+"""The default time limit, and the least work budget."""
+
 
 @dataclass(frozen=True)
 class LemmaSearch:
@@ -58,7 +61,7 @@ def find_lemmas(
     *,
     properties: Sequence[str] | None = None,
     for_any: Sequence[str] = (),
-    max_time: float = 600.0,
+    max_time: float = DEFAULT_SECONDS,
     on_progress: Callable[[str], None] | None = None,
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
@@ -82,7 +85,7 @@ def find_lemmas(
         StateSpaceCache(goals, stopped) as spaces,
     ):
         free = tuple(dict.fromkeys([*for_any, *node_count_parameters(build.model)]))
-        effort = WorkBudget(max_time, Deadline(max_time, stopped))
+        effort = WorkBudget(max(max_time, DEFAULT_SECONDS), Deadline(max_time, stopped))
         inference = LemmaInference(build, goals, (), free, spaces, effort, on_progress or (lambda line: None))
         inference.run()
         names = [goal.name for goal in goals]

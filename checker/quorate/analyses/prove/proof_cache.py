@@ -126,7 +126,7 @@ class ProofCache:
             if record["why"] is not None:
                 reason, fields = record["why"]
                 record["why"] = REASON_CLASSES[reason](**fields)
-        data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures")}
+        data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures", "uncompared")}
         data["actions"] = tuple(Preservation(**action) for action in data["actions"])
         data["scope"] = _scope_from_json(data["scope"])
         data["fairness"] = tuple(FairAction(**fair | {"per": tuple(fair["per"])}) for fair in data["fairness"])
@@ -158,11 +158,7 @@ def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: t
 
 def _declared_fairness(model: Model) -> list[tuple[object, ...]]:
     """Return the fairness of each fair action, which the IR omits. No proof uses the fairness of a `where=` filter."""
-    return [
-        (action.name, action.fair, action.fair_per, action.fair_as, action.fair_filter is None)
-        for action in model._meta.actions
-        if action.fair
-    ]
+    return [(spec.name, spec.actions, spec.strength, spec.per, spec.where is None) for spec in model._meta.fairness]
 
 
 def _bound_texts(system: ir.System) -> list[str | None]:

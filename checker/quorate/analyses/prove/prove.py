@@ -31,6 +31,7 @@ from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
 from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
+from quorate.smt.query_files import create_query_folder, saving_queries
 
 EXPLORE_SECONDS = 30.0
 DIAGNOSIS_SECONDS = 60.0
@@ -57,6 +58,7 @@ def prove(
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
     generalize: bool = False,
+    save_queries: Path | str | None = None,
 ) -> ProofResult:
     """Prove a model's invariants and step invariants by induction, for executions of any length.
 
@@ -73,7 +75,8 @@ def prove(
     seconds; `workers` processes run the queries. A counterexample to induction is looked up among the reachable states,
     which are explored for at most `explore_time` seconds. If goals are neither proved nor violated, lemmas are inferred
     with a work budget equal to `lemma_time` seconds on an idle machine. `on_progress` receives status messages,
-    `interrupted` is polled to stop early, and `cache_dir` overrides the cache directory.
+    `interrupted` is polled to stop early, and `cache_dir` overrides the cache directory. A `query_time` above the
+    default also raises z3's step limits. `save_queries` is a folder for the solver queries, as SMT-LIB files.
 
     If a lemma fails, or a required parameterized proof, at most `diagnosis_time` CPU seconds go into finding the
     obligations that cause this, and their counterexamples in small instances.
@@ -106,9 +109,13 @@ def prove(
         diagnosis_time=diagnosis_time,
         on_progress=on_progress or (lambda line: None),
     )
-    if (request := request_liveness(build, properties, without, liveness_time)) is not None:
-        return prove_with_liveness(request, options, partial(_prove_safety, build, options), interrupted)
-    return _prove_safety(build, options, properties, without, interrupted)
+    folder = None if save_queries is None else Path(save_queries)
+    if folder is not None:
+        create_query_folder(folder)
+    with saving_queries(folder):
+        if (request := request_liveness(build, properties, without, liveness_time)) is not None:
+            return prove_with_liveness(request, options, partial(_prove_safety, build, options), interrupted)
+        return _prove_safety(build, options, properties, without, interrupted)
 
 
 def prove_with_defaults(

@@ -12,17 +12,22 @@ from typing import Any, Literal, Protocol, assert_never
 
 import z3
 
+from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import InconclusiveReason, Interrupted
-from quorate.data.reasons.unproved import NumberMayOverflow, QuerySkipped, QueryTimedOut, SolverGaveUp
+from quorate.data.reasons.unproved import NumberMayOverflow, QuerySkipped, QueryTimedOut, SolverGaveUp, StepLimitReached
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.smt.encoding import ModelEncoding, SymbolicState
+from quorate.smt.query_files import SavingSolver, query_folder
 from quorate.smt.statements import SymbolicStep
-from quorate.smt.terms import BoolTerm, and_, implies, not_, or_, to_z3_bool
+from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
 from quorate.smt.type_encodings import TupleEncoder, TypeEncoder, encoder_for
 from quorate.smt.values import Value, model_bool
 
+QUERY_SECONDS = 60.0
+MAX_SOLVER_LIMIT = 2**32 - 1
+"""The largest `rlimit` or `timeout`. z3 would wrap a larger one around."""
 CTI_MINIMIZE_SECONDS = 2.0
 INITIAL_BATCH_SIZE = 256
 NO_FAILURE_RLIMIT = 3_000_000
@@ -49,10 +54,22 @@ class Query:
     action: int = -1
     hypotheses: tuple[int, ...] = ()
     k: int = 1
-    seconds: float = 60.0
+    seconds: float = QUERY_SECONDS
     minimize_core: bool = True
     strategies: tuple[bool, ...] = (True, False)
     is_exact: bool = False
+
+    @property
+    def effort(self) -> float:
+        """The factor by which a time limit above the default also raises z3's step limits."""
+        return max(1.0, self.seconds / QUERY_SECONDS)
+
+    def describe(self, system: ir.System) -> str:
+        """Return a title such as "step: agreement after accept"."""
+        subjects = [system.properties[self.goal].name] if self.goal >= 0 else []
+        if self.action >= 0:
+            subjects.append(system.actions[self.action].name)
+        return f"{self.kind}: {' after '.join(subjects)}" if subjects else self.kind
 
 
 @dataclass(frozen=True)
@@ -233,13 +250,13 @@ class FiniteSolver:
         state = self.state_at(0)
         remaining = list(self.step_at(query.action, 0).faults)
         labels = {index: z3.Bool(f"hypothesis{index}") for index in query.hypotheses}
-        assumed = [implies(label, self.holds_at(index, 0)) for index, label in labels.items()]
+        assumed = [z3.Implies(label, to_z3_bool(self.holds_at(index, 0))) for index, label in labels.items()]
         constraints = self.encoding.encode_constraints(state.values)
         sites: list[int] = []
         core: tuple[int, ...] = ()
         while (fails := or_(*(condition for _, condition in remaining))) is not False:
             solver = self.new_solver(query)
-            solver.set("rlimit", NO_FAILURE_RLIMIT)
+            solver.set("rlimit", solver_limit(NO_FAILURE_RLIMIT * query.effort))
             self.add(solver, state.well_typed, constraints, fails, *assumed)
             status = validity_status(solver.check(*labels.values()))
             if status == "unknown":
@@ -272,8 +289,8 @@ class FiniteSolver:
     def new_solver(self, query: Query) -> Any:
         """Create a finite-domain (bit-blasting) z3 solver with the query's timeout."""
         solver = z3.SolverFor("QF_FD")
-        solver.set("timeout", max(1, int(query.seconds * 1000)))
-        return solver
+        solver.set("timeout", solver_limit(query.seconds * 1000))
+        return solver if query_folder() is None else SavingSolver(solver, query.describe(self.encoding.system))
 
     @staticmethod
     def add(solver: Any, *conditions: BoolTerm) -> None:
@@ -318,6 +335,11 @@ def diff_terms(encoder: TypeEncoder, value: Value, default: Value) -> list[BoolT
     return [differs for part, a, b in triples for differs in diff_terms(part, a, b) if differs is not False]
 
 
+def solver_limit(amount: float) -> int:
+    """Convert steps or milliseconds to a limit for z3, to which 0 would mean none."""
+    return int(max(1, min(amount, MAX_SOLVER_LIMIT)))
+
+
 def validity_status(status: Any) -> str:
     """Map z3's result for a negated claim to "yes" (unsat), "no" (sat) or "unknown"."""
     return "yes" if status == z3.unsat else "no" if status == z3.sat else "unknown"
@@ -330,6 +352,8 @@ def unknown_reason(solver: Any, status: str) -> InconclusiveReason | None:
     reason = solver.reason_unknown()
     if reason in ("timeout", "canceled"):
         return QueryTimedOut()
+    if "resource limit" in reason:
+        return StepLimitReached()
     if reason == "interrupted from keyboard":
         return Interrupted()
     return SolverGaveUp(reason)

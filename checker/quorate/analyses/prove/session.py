@@ -47,6 +47,7 @@ from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.language.unbounded_int import has_unbounded_int
+from quorate.smt.query_files import saving_queries
 
 if TYPE_CHECKING:
     from quorate.analyses.prove.lemmas.inference import LemmaInference
@@ -167,7 +168,8 @@ class ProofSession:
         has_unbounded_ints = any(map(has_unbounded_int, build.model._meta.variables.values()))
         # Reserve half of the time for a proof at the model's parameter values.
         halfway = None if self.deadline is None else (started + self.deadline) / 2
-        deadline = halfway if required else min(started + OPTIONAL_PROOF_SECONDS, halfway or float("inf"))
+        optional_seconds = max(OPTIONAL_PROOF_SECONDS, 2 * self.query_time)
+        deadline = halfway if required else min(started + optional_seconds, halfway or float("inf"))
         for parameters in attempts if has_unbounded_ints else filter(None, attempts):
             result = prove_parameterized(
                 build, self.goals, self.candidates, parameters, query_time=self.query_time,
@@ -218,7 +220,9 @@ class ProofSession:
         budget = WorkBudget(seconds, Deadline(time_left, self.spaces.interrupted))
         parameters = () if attempt.general.unsupported else tuple(free)
         inference = LemmaInference(build, goals, others, parameters, self.spaces, budget, self.log)
-        inference.run()
+        # The lemmas that inference finds are proved afterwards, so its guesses are no part of the proof.
+        with saving_queries(None):
+            inference.run()
         return inference
 
     def prove_instance(self, build: ModelBuild, goals: Sequence[Property], explore_time: float) -> InstanceProof:

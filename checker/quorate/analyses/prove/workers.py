@@ -9,12 +9,14 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
+from pathlib import Path
 
 from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
 from quorate.data.errors import QuorateError
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
 from quorate.host.processes import ChildProcess, start_child, stop_child
+from quorate.smt.query_files import query_folder, saving_queries
 
 # The time that a solver may overrun its timeout before its process is killed.
 GRACE_SECONDS = 5.0
@@ -36,11 +38,11 @@ class _SolverWorker:
         self.deadline = time.perf_counter() + self.query.seconds + GRACE_SECONDS
 
 
-def _worker_main(make_solver: Callable[[], QuerySolver], pipe: Connection) -> None:
-    """Run in a worker process: answer queries until the parent closes the pipe."""
-    solver = make_solver()
-    pipe.send(READY)
-    with suppress(EOFError):
+def _worker_main(make_solver: Callable[[], QuerySolver], folder: Path | None, pipe: Connection) -> None:
+    """Run in a worker process: answer queries until the parent closes the pipe, and save them in `folder`."""
+    with saving_queries(folder), suppress(EOFError):
+        solver = make_solver()
+        pipe.send(READY)
         while True:
             pipe.send(solver.answer(pipe.recv()))
 
@@ -98,7 +100,7 @@ class SolverProcessPool:
                 worker.pipe.send(worker.query)
 
     def _start_worker(self) -> _SolverWorker:
-        worker = _SolverWorker(*start_child(_worker_main, self._make_solver))
+        worker = _SolverWorker(*start_child(_worker_main, self._make_solver, query_folder()))
         self._workers.append(worker)
         return worker
 

@@ -18,6 +18,10 @@ class QueryTimedOut(Fieldless):
     """A query that exceeded its own time limit."""
 
 
+class StepLimitReached(Fieldless):
+    """A query that used up z3's resource limit, which unlike a time limit is the same on every machine."""
+
+
 class BackgroundProofTimedOut(Fieldless):
     """A proof that ran concurrently with a search and did not finish in time."""
 
@@ -97,6 +101,7 @@ class DepthBoundReached:
 UnprovedReason: TypeAlias = (
     NoTimeLeft
     | QueryTimedOut
+    | StepLimitReached
     | BackgroundProofTimedOut
     | SolverDied
     | SolverGaveUp
@@ -122,6 +127,8 @@ def describe_reason(reason: UnprovedReason) -> str:
             return "no time was left"
         case QueryTimedOut():
             return "a solver query timed out"
+        case StepLimitReached():
+            return "z3 reached its step limit, which --query-time raises"
         case BackgroundProofTimedOut():
             return "the proof timed out"
         case SolverDied():

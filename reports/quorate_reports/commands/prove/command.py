@@ -88,7 +88,10 @@ class ProveOptions:
     )
     k: str | None = option("--k", "Use k-induction with k up to N.  [default: 1]", metavar="N", group=ENGINE)
     query_time: str | None = option(
-        "--query-time", "Time limit for each solver query.  [default: 60s]", metavar="TIME", group=LIMITS
+        "--query-time",
+        "Time limit for each solver query; a longer one also raises z3's step limit.  [default: 60s]",
+        metavar="TIME",
+        group=LIMITS,
     )
     max_time: str | None = max_time_option()
     engine: str = option(
@@ -104,6 +107,9 @@ class ProveOptions:
     find_lemmas: bool = option("--find-lemmas", "Infer lemmas, ignoring those that the model declares.", default=False)
     save: Path | None = option(
         "--save", "Write the inferred lemmas to this Python file.", metavar="FILE", type=Path, rerun=False
+    )
+    save_queries: Path | None = option(
+        "--save-queries", "Write the solver queries to this folder, as SMT-LIB.", metavar="DIR", type=Path, rerun=False
     )
     workers: str | None = option(
         "--workers",
@@ -130,9 +136,10 @@ OPTION_FLAGS = {
     "query_time": "--query-time",
     "max_depth": "--max-depth",
     "workers": "--workers",
+    "save_queries": "--save-queries",
 }
 MODE_OPTIONS = {
-    "--engine induction": {"with_lemmas", "without", "k", "query_time", "workers"},
+    "--engine induction": {"with_lemmas", "without", "k", "query_time", "workers", "save_queries"},
     "--engine bmc": {"max_depth"},
     "--find-lemmas": set[str](),
 }
@@ -193,6 +200,7 @@ class ProveCommand:
             lemmas=self._selected_lemmas(instance),
             without=self.options.without,
             unbounded=self.unbounded,
+            save_queries=self.options.save_queries,
             assignments=self.options.parameters,
             # New lemmas would mask the effect of --without and --k.
             infers_lemmas=not self.options.without and self.options.k is None,

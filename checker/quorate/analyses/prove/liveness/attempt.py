@@ -21,7 +21,7 @@ from quorate.analyses.prove.liveness.solver import LivenessSolver
 from quorate.analyses.prove.liveness.validation import validate_enabledness
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver, _prove_capacities
 from quorate.analyses.prove.parameterized.scope import derive_scope
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
+from quorate.analyses.prove.parameterized.validation.validate import uncompared_actions, validate_encoding
 from quorate.analyses.prove.step_failures import prove_no_failure
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
@@ -118,7 +118,8 @@ class LivenessProver:
         fairness = tuple(dict.fromkeys(fair.fairness for fair in fair_steps))
         # There are no bounds: the rule has shown that none cuts off a run that awaits the goal.
         assumptions = ProofAssumptions((), no_failure.failures, scope, fairness)
-        validate_encoding(solver, model, [*lemmas.proved(), *solver.atoms], assumptions=assumptions)
+        counts = validate_encoding(solver, model, [*lemmas.proved(), *solver.atoms], assumptions=assumptions)
+        assumptions = dataclasses.replace(assumptions, uncompared=uncompared_actions(solver, counts))
         validate_enabledness(solver, model, fair_steps)
 
         used = lemmas.with_dependencies(argument.used_invariants)

@@ -21,7 +21,7 @@ from quorate.analyses.prove.parameterized.late_capacity import may_overflow_desp
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver, UnsupportedTransaction
 from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
+from quorate.analyses.prove.parameterized.validation.validate import uncompared_actions, validate_encoding
 from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
@@ -98,14 +98,14 @@ class ParameterizedProver(Prover):
             gap.property in self.properties[query.goal].used_names for gap in self.gaps.values()
         )
 
-    def find_dead_actions(self, pool: SolverPool) -> tuple[str, ...]:
-        """Return the names of the actions that are disabled in every state that satisfies the proved invariants."""
+    def find_dead_actions(self, pool: SolverPool) -> list[int]:
+        """Return the indices of the actions that are disabled in every state that satisfies the proved invariants."""
         proved = tuple(number for number in self.proved_properties() if self.properties[number].kind == "invariant")
         queries = [
             Query("idle", -1, action, proved, seconds=min(self.query_time, MAX_SECONDS) / 4) for action in self.actions
         ]
         answers = pool.answers(queries, self.stopped)
-        return tuple(self.action_names[query.action] for query, answer in answers if answer.status == "yes")
+        return sorted(query.action for query, answer in answers if answer.status == "yes")
 
     def result(self, goal: int, explainer: ProofExplainer) -> PropertyResult:
         result = super().result(goal, explainer)
@@ -210,7 +210,7 @@ def _attempt_proof(
     with open_solver_pool(lambda: encoded.supported_solver, workers) as pool:
         prover.run(pool, targets, 1)
         proven = [number for number in targets if number in prover.proved_properties()]
-        dead_actions = prover.find_dead_actions(pool) if proven else ()
+        dead = prover.find_dead_actions(pool) if proven else []
         gaps = prover.gaps_of(targets)
         failed = FailedProof(prover, lambda: solver, targets, dict(prover.gaps)) if gaps else None
         no_failure = prove_no_failure(prover, pool, solver.system) if proven else NoFailureProof()
@@ -224,7 +224,9 @@ def _attempt_proof(
         no_failure = _prove_capacities(build, solver, prover, no_failure)
         scope = derive_scope(build.model, solver.theory.params, claimed)
         assumptions = _collect_assumptions(solver, names, proven, no_failure, scope)
-        validate_encoding(solver, build.model, sorted(prover.proved_properties()), assumptions=assumptions)
+        counts = validate_encoding(solver, build.model, sorted(prover.proved_properties()), assumptions=assumptions)
+        assumptions = dataclasses.replace(assumptions, uncompared=uncompared_actions(solver, counts, dead))
+    dead_actions = tuple(prover.action_names[action] for action in dead)
     explainer = ProofExplainer(prover, ())
     proved = assumptions.annotate_all(prover.result(goal, explainer) for goal in proven)
     used = {name for result in proved if result.proof is not None for name in result.proof.lemmas}

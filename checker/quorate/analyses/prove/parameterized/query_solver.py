@@ -27,16 +27,17 @@ from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
-from quorate.analyses.prove.queries import Query, QueryAnswer, unknown_reason, validity_status
+from quorate.analyses.prove.queries import Query, QueryAnswer, solver_limit, unknown_reason, validity_status
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import Diagnostic
 from quorate.data.proof_results import PossibleFailure
-from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp
+from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp, StepLimitReached
 from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
 from quorate.smt.encoding import unsupported_diagnostic
+from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
@@ -44,7 +45,7 @@ RLIMIT_PER_SECOND = 150_000
 """The z3 resource limit (`rlimit`) of one strategy per second of query time; an idle machine uses about a million per
 second. Unlike a timeout, it does not depend on machine load, so proofs are reproducible."""
 MAX_SECONDS = 20.0
-"""The cap on a query's budget. z3 proves a parameterized query within a few seconds or not at all."""
+"""The part of the default query time that is converted to a resource limit. The rest absorbs machine load."""
 ROUND_BUDGETS = (0.2, 1.0)
 """The fractions of the resource limit for successive rounds of all strategies. One strategy often succeeds immediately
 where another exhausts its limit, so each gets a short try first."""
@@ -81,8 +82,8 @@ class ParameterizedSolver:
         self.theory = ModelTheory(SymbolicParameters(resolver))
         self.before = [self.theory.encoding(kind).unknown(name) for name, kind in self.system.variables]
         self.network_limits = find_network_limits(self.model, self.system, free)
-        self.max_seconds = MAX_SECONDS
-        """The cap on the seconds that are converted to a resource limit. Any further time absorbs machine load."""
+        self.max_seconds: float | None = None
+        """A cap on the seconds that are converted to a resource limit, in place of one that follows the query time."""
         self.rlimit_used = 0
         """The z3 resource count of all queries so far."""
         self._steps: dict[int, ParameterizedStep] = {}
@@ -209,7 +210,7 @@ class ParameterizedSolver:
         if query.goal in assumed and to_z3_bool(preserved).eq(to_z3_bool(assumed[query.goal])):
             return QueryAnswer("yes", time.perf_counter() - start, core=(query.goal,))
         violated = not_(preserved)
-        has_full_budget = min(query.seconds, self.max_seconds) >= MAX_SECONDS
+        has_full_budget = self._nominal_seconds(query) >= MAX_SECONDS
         for budget, strategy in itertools.product(ROUND_BUDGETS if has_full_budget else (1.0,), query.strategies):
             attempt = dataclasses.replace(query, strategies=(strategy,))
             answer = self._refute_with_retries([transition.enabled, violated], assumed, attempt, start, budget)
@@ -245,10 +246,10 @@ class ParameterizedSolver:
     def _refute_with_retries(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float
     ) -> QueryAnswer:
-        """Refute `claims`. After a timeout, try `RETRY_STRATEGIES` if the step is provable at the concrete sizes."""
+        """Refute `claims`. At a limit, try `RETRY_STRATEGIES` if the step is provable at the concrete sizes."""
         answer = self._refute(claims, assumed, query, start, share=budget)
         # Selecting hypotheses is costly, so a goal that lists its `uses` first gets the whole budget.
-        may_retry = isinstance(answer.why, QueryTimedOut) and (budget == 1.0 or not query.is_exact)
+        may_retry = isinstance(answer.why, QueryTimedOut | StepLimitReached) and (budget == 1.0 or not query.is_exact)
         if may_retry and (selected := self.selector.select(query.goal, query.action, query.hypotheses)) is not None:
             for use_selected, share, options in RETRY_STRATEGIES:
                 subset = {number: assumed[number] for number in selected} if use_selected else assumed
@@ -382,7 +383,7 @@ class ParameterizedSolver:
         `share` of the resource limit. A `quick` query, which a proof can do without, uses only E-matching and a tenth
         of that.
         """
-        rlimit = max(1, int(share * min(query.seconds, self.max_seconds) * RLIMIT_PER_SECOND / (10 if quick else 1)))
+        rlimit = solver_limit(share * self._nominal_seconds(query) * RLIMIT_PER_SECOND / (10 if quick else 1))
         # A fresh context makes z3's search independent of earlier queries.
         names, context = self.theory.model_symbols(claims), z3.Context()
         related = {number: claim for number, claim in assumed.items() if self.theory.model_symbols([claim]) <= names}
@@ -403,14 +404,24 @@ class ParameterizedSolver:
                     # `solver.add` spends longer on checking its arguments than z3 does on most queries.
                     translated = formula.translate(context)
                     z3.Z3_solver_assert(context.ref(), solver.solver, translated.as_ast())
-                status = validity_status(solver.check(*(z3.Bool(label, context) for label in labels)))
+                literals = [z3.Bool(label, context) for label in labels]
+                result = solver.check(*literals)
+                save_query(query.describe(self.system), (*axioms, *goals, *implied), literals, result)
+                status = validity_status(result)
+                limit = self.rlimit_used + rlimit
                 # The count is cumulative over all solvers of a context.
                 self.rlimit_used = used_before + solver.statistics().get_key_value("rlimit count")
                 if status == "yes":
                     core = tuple(sorted(labels[str(label)] for label in solver.unsat_core()))
                     return QueryAnswer("yes", time.perf_counter() - start, core=core)
                 reason = unknown_reason(solver, status) or PossibleCti()
+                # z3 reports both of its limits as "canceled".
+                if isinstance(reason, QueryTimedOut) and self.rlimit_used >= limit:
+                    reason = StepLimitReached()
         return QueryAnswer("unknown", time.perf_counter() - start, why=reason)
+
+    def _nominal_seconds(self, query: Query) -> float:
+        return min(query.seconds, self.max_seconds or MAX_SECONDS * query.effort)
 
     def _with_triggers(self, formula: Any) -> Any:
         """Return the cached form of a hypothesis with triggers for E-matching."""
@@ -425,7 +436,7 @@ class ParameterizedSolver:
         """Create a z3 solver with a resource limit and a timeout. With `ematching` it finds proofs but no models."""
         solver = z3.SimpleSolver(ctx=context) if ematching else z3.Solver(ctx=context)
         solver.set("rlimit", rlimit)
-        solver.set("timeout", max(1, int(seconds * 1000)))
+        solver.set("timeout", solver_limit(seconds * 1000))
         if ematching:
             # Split cases in formula order, as Boogie does.
             solver.set(mbqi=False, auto_config=False, case_split=3)

@@ -1,4 +1,4 @@
-"""Explicit-state search of the smallest instances, as a cross-check before a parameterized proof is reported."""
+"""Explicit-state search of the smallest instances and the given one, as a cross-check of a parameterized proof."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, ParameterError
+from quorate.language.history.effects import reads_history
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
@@ -92,11 +93,33 @@ def _passes_interpreted_search(model: Model, names: Collection[str], interrupted
     return not space.faults and not any(name in names for name in violated)
 
 
+def find_contradicting_instance(
+    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: float | None
+) -> tuple[ModelBuild, str] | None:
+    """Return an instance that violates one of the properties, and that property's name, or None."""
+    if not reads_history(type(build.model), [function for prop in spaces.properties for function in prop.functions]):
+        # History variables would only multiply the states.
+        build = build.without_history()
+    if (violation := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
+        return violation
+    # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
+    remaining = None if deadline is None else deadline - time.perf_counter()
+    if spaces.interrupted() or (remaining is not None and remaining <= 0):
+        return None
+    if _passes_interpreted_search(build.model, proved, spaces.interrupted):
+        return None
+    try:
+        name = spaces.reachable(build, remaining, MAX_INSTANCE_STATES).first_violated(proved)
+    except LoadError:
+        return None
+    return None if name is None else (build, name)
+
+
 def cross_check_proof(
     build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: float | None
 ) -> None:
-    """Raise InternalError if a small instance violates a property that was `proved` for all values of `bounds`."""
-    violation = find_small_violation(build, bounds, proved, spaces, deadline)
+    """Raise InternalError if a search violates a property that was `proved` for all values of `bounds`."""
+    violation = find_contradicting_instance(build, bounds, proved, spaces, deadline)
     if violation is not None:
         small, name = violation
         sizes = " and ".join(bounds)

@@ -19,6 +19,7 @@ from quorate.analyses.prove.parameterized.parametric_model import (
 )
 from quorate.language.params import BinaryExpression, Expression, Param, evaluate_constant
 from quorate.language.types import IntType, NodeType, Type
+from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, IntTerm, apply_operator, int_lt, not_, or_, to_z3_bool
 from quorate.smt.type_encodings import int_bounds
 from quorate.smt.values import CannotEncode
@@ -120,5 +121,8 @@ def _solve(formulas: Sequence[BoolTerm]) -> z3.CheckSatResult:
     context = z3.Context()
     solver = z3.Solver(ctx=context)
     solver.set("rlimit", ARITHMETIC_RLIMIT)
-    solver.add(*(to_z3_bool(formula).translate(context) for formula in formulas))
-    return solver.check()
+    asserted = [to_z3_bool(formula).translate(context) for formula in formulas]
+    solver.add(*asserted)
+    status = solver.check()
+    save_query("parameters", asserted, (), status)
+    return status

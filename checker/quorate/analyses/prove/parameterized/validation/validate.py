@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any, NoReturn
 
@@ -31,6 +31,7 @@ from quorate.analyses.prove.parameterized.validation.value_correspondence import
 from quorate.analyses.prove.parameterized.values import exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.lowering.bodies import stored_variable_types
+from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -92,6 +93,20 @@ def validate_encoding(
             validator.check_uncovered(instance, is_last_try=size == RETRY_SIZES[-1])
     validator.run_large_rounds(model, BoundaryRandom(seed))
     return validator.counts
+
+
+def uncompared_actions(solver: ParameterizedSolver, counts: Counter[str], dead: Container[int] = ()) -> tuple[str, ...]:
+    """Return the names of the actions that may be enabled, but of which validation compared no step."""
+    missed = (index for index in _uncovered_actions(solver, counts) if index not in dead)
+    return tuple(dict.fromkeys(solver.system.actions[index].name for index in missed))
+
+
+def _uncovered_actions(solver: ParameterizedSolver, counts: Counter[str]) -> list[int]:
+    return [
+        index
+        for index, action in enumerate(solver.system.actions)
+        if not counts[_action_label(action)] and not is_disabled_by_constant(solver.model, action)
+    ]
 
 
 class EncodingValidator:
@@ -179,7 +194,7 @@ class EncodingValidator:
         self._check_states(samples, self._uncovered_invariants())
 
     def _uncovered_actions(self) -> list[int]:
-        return [i for i, action in enumerate(self.solver.system.actions) if not self.counts[_action_label(action)]]
+        return _uncovered_actions(self.solver, self.counts)
 
     def _uncovered_invariants(self) -> list[int]:
         return [goal for goal in self._invariants if not self.counts[f"property {self.solver.properties[goal].name}"]]

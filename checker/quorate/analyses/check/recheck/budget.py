@@ -1,0 +1,71 @@
+"""A limit on the interpreter's work that does not depend on the machine."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.language.actions import Action
+from quorate.language.declarations import Declaration
+from quorate.language.interpreter import Interpreter
+from quorate.language.state import State
+
+CALL_COST = 3
+"""The cost of starting an action or a property. Reading a variable costs 1."""
+POLL_INTERVAL = 1_000
+
+
+class OutOfWork(BaseException):
+    """The end of a recheck. It is not an `Exception`, which the interpreter would report as a failing step."""
+
+
+class RecheckBudget:
+    """The units of work that remain."""
+
+    def __init__(self, units: int, deadline: Deadline) -> None:
+        self.remaining = units
+        self._deadline = deadline
+        self._next_poll = units
+
+    def spend(self, units: int) -> None:
+        """Raise OutOfWork if the budget is used up, the time is over or the user interrupts."""
+        self.remaining -= units
+        if self.remaining >= self._next_poll:
+            return
+        self._next_poll = max(0, self.remaining - POLL_INTERVAL)
+        self.require(0)
+        try:
+            self._deadline.check()
+        except (DeadlineExceeded, KeyboardInterrupt):
+            raise OutOfWork from None
+
+    def require(self, units: float) -> None:
+        """Raise OutOfWork unless this many units remain."""
+        if units > self.remaining:
+            raise OutOfWork
+
+
+class MeteredInterpreter(Interpreter):
+    """A copy of a model's interpreter that charges its work to a budget."""
+
+    def __init__(self, original: Interpreter, budget: RecheckBudget) -> None:
+        vars(self).update(vars(original))
+        self.budget = budget
+
+    def at(self, state: State, *, frozen: bool = True) -> Any:
+        self.budget.spend(CALL_COST)
+        view = super().at(state, frozen=frozen)
+        vars(view)["_interpreter"] = self
+        return view
+
+    def read(self, view: Any, declared: Declaration) -> Any:
+        self.budget.spend(1)
+        return super().read(view, declared)
+
+    def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
+        # The interpreter lists all values of an argument before it tries the first.
+        for name, kind in action.arguments.items():
+            if name not in action.contents:
+                self.budget.require(kind.cardinality)
+        return super().choices(action, state)

@@ -1,0 +1,110 @@
+"""LTL model checking by unfolding a formula along the state graph, without building an automaton first."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections.abc import Container, Iterable
+from typing import NamedTuple, assert_never
+
+from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
+from quorate.analyses.check.recheck.state_space import LazyStateSpace
+from quorate.language.properties.ltl import Formula
+from quorate.language.state import State
+
+Requirement = tuple[Formula, bool]
+"""A formula, and the truth value that it must have."""
+Remainder = frozenset[Requirement]
+"""The requirements on an execution from its next state on."""
+
+
+class _Position(NamedTuple):
+    """A state and the requirements on the execution from there. Beyond a bound, nothing is known to happen."""
+
+    state: State
+    required: Remainder
+    is_beyond_bound: bool = False
+
+
+def has_violating_execution(space: LazyStateSpace, formula: Formula, assumed: Container[str]) -> bool:
+    """Return True if an execution violates the formula although it satisfies the `assumed` fairness constraints."""
+    unfolder = _Unfolder(space)
+    positions = [_Position(state, frozenset({(formula, False)})) for state in space.initial]
+    numbers = {position: number for number, position in enumerate(positions)}
+
+    def number_of(position: _Position) -> int:
+        space.budget.spend(1)
+        if position not in numbers:
+            numbers[position] = len(positions)
+            positions.append(position)
+        return numbers[position]
+
+    graph = []
+    for state, required, is_beyond_bound in positions:
+        arcs = []
+        enabled = set()
+        for remainder, postponed in unfolder.all_of(required, state):
+            stuttering = _Position(state, remainder, is_beyond_bound)
+            arcs.append(Arc(number_of(stuttering), frozenset(), postponed))
+            if is_beyond_bound:
+                continue
+            successors = space.successors(state)
+            enabled = {steps for steps in successors.enabled if steps.name in assumed}
+            for target, taken in successors.steps:
+                arcs.append(Arc(number_of(_Position(target, remainder)), taken, postponed))
+            if successors.is_pruned:
+                arcs.append(Arc(number_of(stuttering._replace(is_beyond_bound=True)), frozenset(), postponed))
+        graph.append(Vertex(arcs, enabled))
+    return has_fair_cycle(graph, space.budget)
+
+
+class _Unfolding(NamedTuple):
+    """One way to meet requirements in a state. `postponed` is the part of the `remainder` that must happen later."""
+
+    remainder: Remainder = frozenset()
+    postponed: Remainder = frozenset()
+
+
+class _Unfolder:
+    """A splitter of requirements into what one state decides and what remains."""
+
+    def __init__(self, space: LazyStateSpace) -> None:
+        self.budget = space.budget
+        self.holds = functools.cache(space.holds)
+
+    def all_of(self, requirements: Iterable[Requirement], state: State) -> set[_Unfolding]:
+        # The order of a set varies between processes, and the work must not.
+        ordered = sorted(requirements, key=lambda requirement: (str(requirement[0]), requirement[1]))
+        return functools.reduce(self._both, (self._unfold(*each, state) for each in ordered), {_Unfolding()})
+
+    def _both(self, firsts: set[_Unfolding], seconds: set[_Unfolding]) -> set[_Unfolding]:
+        self.budget.spend(len(firsts) * len(seconds))
+        pairs = itertools.product(firsts, seconds)
+        return {_Unfolding(a.remainder | b.remainder, a.postponed | b.postponed) for a, b in pairs}
+
+    def _unfold(self, formula: Formula, value: bool, state: State) -> set[_Unfolding]:
+        def part(index: int, *, is_negated: bool = False) -> set[_Unfolding]:
+            return self._unfold(formula.parts[index], value != is_negated, state)
+
+        itself = frozenset({(formula, value)})
+        again = {_Unfolding(itself)}
+        later = {_Unfolding(itself, itself)}
+        match formula.operator:
+            case "is":
+                return {_Unfolding()} if self.holds(formula.parts[0], state) == value else set()
+            case "not":
+                return part(0, is_negated=True)
+            case "implies":
+                premise = part(0, is_negated=True)
+                return premise | part(1) if value else self._both(premise, part(1))
+            case "and" | "or":
+                parts = [part(index) for index in range(len(formula.parts))]
+                needs_all = (formula.operator == "and") == value
+                return functools.reduce(self._both, parts) if needs_all else set[_Unfolding]().union(*parts)
+            case "always" | "eventually":
+                is_forever = (formula.operator == "always") == value
+                return self._both(part(0), again) if is_forever else part(0) | later
+            case "until":
+                return part(1) | self._both(part(0), later) if value else self._both(part(1), part(0) | again)
+            case unknown:
+                assert_never(unknown)

@@ -1,0 +1,47 @@
+"""A proof reports what limited it, and more time never buys less work."""
+
+import pytest
+
+from quorate import Model, Node, Set, action, invariant, prove, require
+from quorate.analyses.prove.defaults import lemma_seconds
+from quorate.analyses.prove.parameterized import query_solver
+from quorate.analyses.prove.parameterized.validation.samples import InstanceSampler
+from quorate.analyses.prove.queries import Query
+from quorate.compiler.build import ModelBuild
+from quorate.data.reasons.unproved import StepLimitReached
+
+
+class Lock(Model):
+    Client = Node(2)
+    holders = Set(Client, init=set())
+
+    @action(c=Client)
+    def acquire(self, c):
+        require(not self.holders)
+        self.holders.add(c)
+
+    @invariant
+    def exclusive(self):
+        return all(a == b for a in self.holders for b in self.holders)
+
+
+def test_a_longer_query_time_raises_the_step_limit(monkeypatch):
+    monkeypatch.setattr(query_solver, "RLIMIT_PER_SECOND", 1)
+    solver = query_solver.ParameterizedSolver(ModelBuild(Lock), Lock.model_properties(), ["Client"])
+    assert solver.answer(Query("step", 0, 0, (0,))).why == StepLimitReached()
+    assert solver.answer(Query("step", 0, 0, (0,), seconds=1e7)).status == "yes"
+
+
+@pytest.mark.parametrize("max_time", [1, 15, 600])
+def test_a_time_limit_does_not_lower_the_budget_of_lemma_inference(max_time):
+    assert lemma_seconds(max_time) >= lemma_seconds(None)
+
+
+@pytest.mark.slow
+def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
+    assert prove(Lock, unbounded=["Client"]).uncompared == ()
+    for method in ("sample_step", "solve_step"):
+        monkeypatch.setattr(InstanceSampler, method, lambda *_: None)
+    result = prove(Lock, unbounded=["Client"])
+    assert result.uncompared == ("acquire",)
+    assert "no step to compare with Python for acquire" in str(result)
