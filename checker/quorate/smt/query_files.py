@@ -46,15 +46,19 @@ def save_query(title: str, formulas: Sequence[Any], hypotheses: Sequence[Any], s
     folder = query_folder()
     if folder is None:
         return
-    # A solver that has run prints its rewritten formulas. A new one prints the originals.
-    printer = z3.SimpleSolver(ctx=z3.Context())
-    printer.add(*(formula.translate(printer.ctx) for formula in formulas))
     literals = " ".join(literal.sexpr() for literal in hypotheses)
     command = f"(check-sat-assuming ({literals}))" if hypotheses else "(check-sat)"
-    text = f"; {title}\n(set-logic ALL)\n{printer.sexpr()}{command}\n".encode()
+    text = f"; {title}\n{_declare_and_assert(formulas)}{command}\n".encode()
     stem = re.sub(r"\W+", "-", title, flags=re.ASCII)[:MAX_TITLE_LENGTH]
     with _reporting_errors(folder):
         (folder / f"{stem}-{hashlib.sha256(text).hexdigest()[:12]}.{status}.smt2").write_bytes(text)
+
+
+def _declare_and_assert(formulas: Sequence[Any]) -> str:
+    # A `SimpleSolver`, or any solver that has run, would print the formulas after its own rewriting.
+    printer = z3.Solver(ctx=z3.Context())
+    printer.add(*(formula.translate(printer.ctx) for formula in formulas))
+    return f"(set-logic ALL)\n{printer.sexpr()}"
 
 
 class SavingSolver:

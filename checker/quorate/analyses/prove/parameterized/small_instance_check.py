@@ -6,6 +6,7 @@ import itertools
 import math
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
@@ -13,7 +14,9 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, Param
 from quorate.language.history.effects import reads_history
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.parameter_assumptions import satisfies_assumptions
+from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
+from quorate.search.limits import Limits, default_memory_limit
 
 MAX_INCREASE = 3
 """The maximum total by which the searched parameter values exceed their minimums."""
@@ -108,11 +111,15 @@ def find_contradicting_instance(
         return None
     if _passes_interpreted_search(build.model, proved, spaces.interrupted):
         return None
-    try:
-        name = spaces.reachable(build, remaining, MAX_INSTANCE_STATES).first_violated(proved)
-    except LoadError:
-        return None
-    return None if name is None else (build, name)
+    properties = tuple(prop for prop in spaces.properties if prop.name in proved)
+    limits = Limits(MAX_INSTANCE_STATES, None, remaining, default_memory_limit())
+    options = SearchOptions(limits, spaces.interrupted, symmetry=True)
+    with suppress(LoadError), Exploration(build, properties, options) as run:
+        run.run()
+        for violation in run.search.stats.violations:
+            if violation.is_any_invariant and violation.property is not None:
+                return build, properties[violation.property].name
+    return None
 
 
 def cross_check_proof(

@@ -31,7 +31,6 @@ from quorate.analyses.prove.parameterized.validation.value_correspondence import
 from quorate.analyses.prove.parameterized.values import exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.lowering.bodies import stored_variable_types
-from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -105,7 +104,7 @@ def _uncovered_actions(solver: ParameterizedSolver, counts: Counter[str]) -> lis
     return [
         index
         for index, action in enumerate(solver.system.actions)
-        if not counts[_action_label(action)] and not is_disabled_by_constant(solver.model, action)
+        if not counts[_action_label(action)] and solver.transition(index).enabled is not False
     ]
 
 
