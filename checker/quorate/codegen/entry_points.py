@@ -35,9 +35,19 @@ from quorate.codegen.property_memo import PropertyMemo
 from quorate.codegen.quantifiers import apply_mask
 from quorate.codegen.set_masks import condition_to_mask
 from quorate.codegen.statements import consume_message, dequeue, new_context
-from quorate.codegen.step_invariants import EmittedStepInvariant, StepResult, emit_step_invariants, emit_stutter_check
+from quorate.codegen.step_invariants import (
+    STEP_CHECK,
+    EmittedStepInvariant,
+    StepResult,
+    emit_step_check,
+    emit_step_invariants,
+    emit_stutter_check,
+    may_be_violated,
+)
+from quorate.codegen.step_memo import shares_step_check
 from quorate.codegen.version_ranks import emit_renumbering
 from quorate.compiler import ir
+from quorate.compiler.dead_code import switched_off_prefix
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import MapType, SetType
 from quorate.language.types.versions import is_unobservable_counter
@@ -97,7 +107,9 @@ class ActionEmitter(EntryPointEmitter):
         self.action_index = number
         self.has_parts = has_parts
         """True if the action is split by message type into several parts, which must count a state only once."""
-        self.action = system.actions[number]
+        prefix = switched_off_prefix(system.actions[number])
+        self.is_switched_off = prefix is not None
+        self.action = prefix or system.actions[number]
         self.schedule = schedule_guards(self.action, system.variables)
         self.prefilter = find_prefilter(self.action, self.schedule) if prefilter else None
         self.max_steps = max(map(max_fan_out, system.actions)) if prefilter else max_fan_out(self.action)
@@ -145,8 +157,8 @@ class ActionEmitter(EntryPointEmitter):
             state = self.current.get()
             with b.if_(b.icmp_signed(">", self.filled.get(), fill_limit), likely=False):
                 b.branch(self.finish)
-            source = b.gep(store, b.mul(state, i64(words)))
-            copy_words(b, self.old, source, words)
+            self.source = b.gep(store, b.mul(state, i64(words)))
+            copy_words(b, self.old, self.source, words)
             self.stutter_flags = b.gep(stutter, b.mul(b.sub(state, strip), i64(len(self.invariants))), I8)
             for position, (table, _, row) in self.pair_rows.items():
                 row.set(table.load_row(b, b.load_at(self.stutter_flags, position, I8)))
@@ -310,6 +322,8 @@ class ActionEmitter(EntryPointEmitter):
                 message = self.ctx.emit(ir.Local(choice.domain.type, choice.slot))
                 consume_message(self.ctx, self.ctx.variable_ref(self.action.receives, 0), message, choice.domain.option)
             self.ctx.emit_statements(self.schedule.rest)
+            if self.is_switched_off:
+                return
             self.set_state_flag(StateFlags.HAS_STEP)
             self.generated.add(i64(1))
             self.output_successor()
@@ -326,8 +340,11 @@ class ActionEmitter(EntryPointEmitter):
                 self.dropped[index].add(i64(1))
                 b.branch(self.disabled)
         self.write_successor(slot)
-        for position, invariant in enumerate(self.invariants):
-            self.check_step_invariant(position, invariant)
+        if shares_step_check(self.system, self.layout) and self.invariants:
+            self.call_step_check(slot)
+        else:
+            for position, invariant in enumerate(self.invariants):
+                self.check_step_invariant(position, invariant)
         # Stuttering steps, which are common in real protocols, lead to a visited state and are discarded.
         changed = self.has_state_changed()
         if self.rank_function is not None:
@@ -336,13 +353,26 @@ class ActionEmitter(EntryPointEmitter):
         b.store_at(self.origins, slot, b.or_(self.current.get(), i64(self.action_index << 32)))
         self.filled.add(b.zext(changed, I64))
 
+    def call_step_check(self, slot: Value) -> None:
+        """Emit a call of the function that checks all step invariants on the successor at `slot`."""
+        b = self.b
+        successor = b.gep(self.buffer, b.mul(slot, i64(self.layout.words)))
+        result = b.call(b.module.functions[STEP_CHECK], [self.job, self.source, successor, self.stutter_flags])
+        self.stop_unless_step_holds(b.and_(result, i64(0xFFFF_FFFF)), b.lshr(result, i64(32)))
+
+    def stop_unless_step_holds(self, result: Value, invariant: Value) -> None:
+        b = self.b
+        with b.if_(b.icmp_unsigned("!=", result, i64(StepResult.HOLDS)), likely=False):
+            with b.if_(b.icmp_unsigned("==", result, i64(StepResult.VIOLATED))):
+                self.renumber_versions(self.filled.get())
+                self.stop_expansion(ExpansionStop.STEP_VIOLATION, invariant)
+            self.stop_expansion(ExpansionStop.FAULT, b.sub(result, i64(StepResult.FAULT)))
+
     def check_step_invariant(self, position: int, invariant: EmittedStepInvariant) -> None:
         """Emit a call of a step invariant, skipped when cheaper tests show that it holds for this step."""
         b = self.b
         flags = b.load_at(self.stutter_flags, position, I8)
-        needs_check = b.icmp_unsigned("==", b.and_(flags, Value(I8, "1")), Value(I8, "0"))
-        changed = differing_bits(b, self.new, self.old, invariant.read_masks)
-        needs_check = b.or_(needs_check, b.icmp_unsigned("!=", changed, i64(0)))
+        needs_check = may_be_violated(b, flags, self.old, self.new, invariant.read_masks)
         if position in self.pair_rows:
             table, key, row = self.pair_rows[position]
             refs = [self.ctx.variable_ref(table.variable, state) for state in (0, 1)]
@@ -354,12 +384,7 @@ class ActionEmitter(EntryPointEmitter):
             # Pass copies, so that the states themselves can stay in registers.
             for copy, source in zip(self.copies, (self.old, self.new), strict=True):
                 copy_words(b, copy, source, self.layout.words)
-            value = b.call(invariant.function, [*self.copies, flags])
-            with b.if_(b.icmp_unsigned("!=", value, i64(StepResult.HOLDS)), likely=False):
-                with b.if_(b.icmp_unsigned("==", value, i64(StepResult.VIOLATED))):
-                    self.renumber_versions(self.filled.get())
-                    self.stop_expansion(ExpansionStop.STEP_VIOLATION, i64(invariant.index))
-                self.stop_expansion(ExpansionStop.FAULT, b.sub(value, i64(StepResult.FAULT)))
+            self.stop_unless_step_holds(b.call(invariant.function, [*self.copies, flags]), i64(invariant.index))
 
     def write_successor(self, slot: Value) -> None:
         target = self.b.gep(self.buffer, self.b.mul(slot, i64(self.layout.words)))
@@ -458,6 +483,8 @@ def emit_entry_points(module: Module, system: ir.System, layout: StateLayout, *,
     variant of `expand` that runs only the actions that receive a message."""
     invariants = emit_step_invariants(module, system, layout)
     stutter = emit_stutter_check(module, system, layout, invariants)
+    if shares_step_check(system, layout):
+        emit_step_check(module, system, layout, invariants)
     expansions = []
     by_action = {}
     plans = plan_coverage(system)

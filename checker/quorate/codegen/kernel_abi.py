@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import enum
 
+MIN_MEMOIZED_STEP_INVARIANTS = 3
+STEP_MEMO_WORDS = 1 << 15
+"""The size of each of the two tables of `quorate.codegen.step_memo`."""
 STRIP = 128
 """The number of states in a strip. All actions expand one strip before the next strip starts."""
 STRIP_CELLS = STRIP // 64
@@ -66,3 +69,9 @@ class ExpansionStop(enum.IntEnum):
 class TooManyPermutations(Exception):  # noqa: N818 - a resource limit, not an error
     """Raised when canonicalizing a state needs more node permutations than `quorate.search.symmetry.canonical`
     tries."""
+
+
+def stutter_words(step_invariants: int) -> int:
+    """Return the size of the zeroed array `Job.STUTTER` for this many step invariants."""
+    tables = 2 * STEP_MEMO_WORDS if step_invariants >= MIN_MEMOIZED_STEP_INVARIANTS else 0
+    return STRIP * step_invariants // 8 + tables

@@ -17,7 +17,7 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 
 MEMO_INDEX_BITS = 10
-MAX_KEY_BITS, MIN_MEMO_NODES = 63, 25
+MAX_KEY_BITS, MIN_MEMO_NODES = 512, 25
 """Longer keys rarely repeat, and a property with fewer IR nodes is as fast to evaluate as to look up."""
 HASH_BLOCK_WORDS = 8
 """The number of words that one iteration of a loop hashes."""
@@ -77,7 +77,9 @@ class PropertyMemo:
         masks = bits_read(prop, system, layout)
         bits = sum(map(int.bit_count, masks.values()))
         reads_few_bits = 0 < bits <= MAX_KEY_BITS and bits < sum(occupied_bits(kind) for _, kind in system.variables)
-        return cls(b, masks) if reads_few_bits and len([*walk_ir(prop)]) >= MIN_MEMO_NODES else None
+        # The all-ones key marks an empty cell, so it must be impossible.
+        has_spare_bit = bits < WORD * len(masks)
+        return cls(b, masks) if reads_few_bits and has_spare_bit and len([*walk_ir(prop)]) >= MIN_MEMO_NODES else None
 
     @contextmanager
     def if_unseen(self, state: Value) -> Iterator[None]:

@@ -15,23 +15,26 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
 
 from quorate.codegen.context import EmitFrame
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.builder import begin_function
+from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
+from quorate.codegen.llvm.words import differing_bits
 from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, StateLayout, cell_layout, is_narrow, width
 from quorate.codegen.pointwise_step_invariants import CellPairTable, emit_pair_table, is_pointwise
 from quorate.codegen.speculation_safety import can_speculate
 from quorate.codegen.statements import new_context
+from quorate.codegen.step_memo import StepMemo, shares_step_check
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import MapType
 
+STEP_CHECK = "check_step"
 MAX_PRECOMPUTED = 7
 """The number of precomputed quantifiers that fit in a byte next to the stutter flag."""
 
@@ -183,9 +186,11 @@ def emit_stutter_check(
     b, (job,) = begin_function(module, "check_stuttering", VOID, job=POINTER)
     store, stutter = (b.load_at(job, int(cell), POINTER) for cell in (Job.STORE, Job.STUTTER))
     first, end = (b.load_at(job, int(cell)) for cell in (Job.FIRST, Job.END))
-    with b.for_range(first, end) as state:
+    with b.for_range(first, end) as state, ExitStack() as stack:
         source = b.gep(store, b.mul(state, i64(layout.words)))
         row = b.gep(stutter, b.mul(b.sub(state, first), i64(len(invariants))), I8)
+        if shares_step_check(system, layout):
+            stack.enter_context(StepMemo(b, job, system, layout).if_new_state(source, row))
         for position, invariant in enumerate(invariants):
             frame = EmitFrame((source, source), system.properties[invariant.index].locals, lambda _: b.unreachable())
             ctx = new_context(b, system, layout, frame)
@@ -203,3 +208,34 @@ def emit_stutter_check(
             b.store_at(row, position, b.or_(flags, b.trunc(holds.get(), I8)))
     b.ret_void()
     return b.function
+
+
+def may_be_violated(b: LLVMBuilder, flags: Value, old: Value, new: Value, masks: dict[int, int]) -> Value:
+    """Emit a test that an invariant is false on the stuttering step, or that a step changes the bits it reads."""
+    fails_stuttering = b.icmp_unsigned("==", b.and_(flags, Value(I8, "1")), Value(I8, "0"))
+    return b.or_(fails_stuttering, b.icmp_unsigned("!=", differing_bits(b, new, old, masks), i64(0)))
+
+
+def emit_step_check(
+    module: Module, system: ir.System, layout: StateLayout, invariants: tuple[EmittedStepInvariant, ...]
+) -> None:
+    """Add `check_step(job, old, new, row)`, where `row` has the old state's flags. It returns the `StepResult` of the
+    first invariant that does not hold, with that property's index in the upper 32 bits."""
+    pointers = dict.fromkeys(("job", "old", "new", "row"), POINTER)
+    b, (job, old, new, row) = begin_function(module, STEP_CHECK, I64, **pointers)
+    b.function.attributes.append("noinline")
+    common_flags = Value(I8, "1")
+    all_masks: dict[int, int] = {}
+    for position, invariant in enumerate(invariants):
+        common_flags = b.and_(common_flags, b.load_at(row, position, I8))
+        for word, bits in invariant.read_masks.items():
+            all_masks[word] = all_masks.get(word, 0) | bits
+    memo = StepMemo(b, job, system, layout)
+    with b.if_(may_be_violated(b, common_flags, old, new, all_masks)), memo.if_new_step(old, new):
+        for position, invariant in enumerate(invariants):
+            flags = b.load_at(row, position, I8)
+            with b.if_(may_be_violated(b, flags, old, new, invariant.read_masks)):
+                result = b.call(invariant.function, [old, new, flags])
+                with b.if_(b.icmp_unsigned("!=", result, i64(StepResult.HOLDS)), likely=False):
+                    b.ret(b.or_(result, i64(invariant.index << 32)))
+    b.ret(i64(StepResult.HOLDS))

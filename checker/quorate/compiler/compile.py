@@ -11,6 +11,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_errors, missing_init_warnings, uninitialized_errors
 from quorate.compiler.compile_error import source_order
+from quorate.compiler.dead_code import switched_off_prefix
 from quorate.compiler.lowering.bodies import (
     lower_action,
     lower_property,
@@ -111,7 +112,9 @@ class ModelCompiler:
         if not self.model._keeps_history:
             # Omitting the history updates is sound only if they compile.
             full = ModelCompiler(with_history(self.model))
-            errors += (*full._compiled_actions.errors, *full._declarations.errors)
+            erased = [action for action in full.model._meta.actions if action.name in self._shared.erased_actions]
+            errors += full._collect(partial(_lower_actions, full._shared, erased)).errors
+            errors += full._declarations.errors
         return _CompiledPart((), tuple(dict.fromkeys(errors)), 0)
 
 
@@ -145,7 +148,10 @@ def _lower_actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[i
         if action.kind != "init":
             for network, message in _receive_sources(shared.model, action):
                 ctx = new_context(shared, pure=False)
-                yield lower_to_fixpoint(ctx, action.body, partial(lower_action, ctx, action, network, message))
+                lowered = lower_to_fixpoint(ctx, action.body, partial(lower_action, ctx, action, network, message))
+                if ctx.has_skipped_history and (ctx.diagnostics or switched_off_prefix(lowered) is None):
+                    shared.erased_actions.add(action.name)
+                yield lowered
 
 
 def _lower_condition(shared: SharedScope, declared: Property, predicate: Callable[..., bool]) -> ir.PropertyIR:

@@ -10,7 +10,7 @@ from operator import add, or_
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.host.memory import zeroed_array
 from quorate.search.recent_state_cache import RecentStateCache
@@ -140,7 +140,7 @@ class ExpanderThread:
         self.orbit_sizes = (ctypes.c_uint64 * (BLOCK_SIZE if canonicalizer is not None else 0))()
         self.job[Job.ORBIT_SIZES] = ctypes.addressof(self.orbit_sizes)
         step_invariants = sum(prop.is_step_invariant for prop in kernel.system.properties)
-        self.stutter_results = (ctypes.c_uint8 * (STRIP * step_invariants))()
+        self.stutter_results = (ctypes.c_uint64 * stutter_words(step_invariants))()
         self.job[Job.STUTTER] = ctypes.addressof(self.stutter_results)
 
     @property

@@ -29,6 +29,9 @@ from quorate.search.verdicts import CheckResultBuilder
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
+EXPANSIONS_PER_STORED_STATE = 10
+"""The typical work of a search that skips transient states."""
+
 
 @dataclass(frozen=True)
 class SearchOptions:
@@ -117,7 +120,8 @@ class Exploration:
             why_not = AuditNeedsAllStates()
         # Digests and stored searches identify a state by the node types as declared.
         keeps_order = self.options.with_digest or self.options.store is not None
-        return SymmetryFinder(self.kernel.system, self.cache_dir, why_not, keeps_order=keeps_order)
+        cost = EXPANSIONS_PER_STORED_STATE if self.skips_transient else 1
+        return SymmetryFinder(self.kernel.system, self.cache_dir, why_not, keeps_order=keeps_order, state_cost=cost)
 
     def __enter__(self) -> Self:
         return self

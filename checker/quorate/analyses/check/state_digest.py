@@ -20,7 +20,7 @@ from quorate.language.types import Type
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.signatures_codegen import SignatureEmitter
 
-MIN_STATES_TO_OPTIMIZE = 100_000
+MIN_STATES_TO_OPTIMIZE = 1_000_000
 """Hashing fewer states takes less time than optimizing the code for it."""
 
 

@@ -54,7 +54,9 @@ class TaskEngine:
         self.kernel, words = kernel, kernel.layout.words
         self.arrays = ArrayOps(words, cache_dir)
         self.profiler = StateProfiler(kernel.system.variables, self.arrays)
-        self.canonical = Canonicalizer(kernel.system.variables, symmetric, cache_dir) if symmetric else None
+        self.canonical = (
+            Canonicalizer(kernel.system.variables, symmetric, cache_dir, for_disk=True) if symmetric else None
+        )
         visited_set = compile_visited_set(words, cache_dir)
         self.filter_duplicates = visited_set.function("filter_duplicates", ctypes.c_int64, FILTER_ARGTYPES)
 

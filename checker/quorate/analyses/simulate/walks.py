@@ -19,7 +19,7 @@ from quorate.analyses.simulate.shrink import PackedState
 from quorate.analyses.simulate.walks_codegen import WalkField, compile_walk_kernel
 from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
-from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.search.bfs import Violation
 
@@ -115,7 +115,7 @@ class Walker:
         self.origins = (ctypes.c_uint64 * (capacity + 1))()
         self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()
         invariants = sum(prop.is_step_invariant for prop in system.properties)
-        self.stutter_flags = (ctypes.c_uint8 * (STRIP * invariants))()
+        self.stutter_flags = (ctypes.c_uint64 * stutter_words(invariants))()
         self.counters = tuple((ctypes.c_uint64 * size)() for size in _counter_sizes(kernel))
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         arrays: dict[Job, Any] = {

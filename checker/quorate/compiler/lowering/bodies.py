@@ -66,7 +66,9 @@ def lower_to_fixpoint(ctx: LoweringContext, code: Callable[..., Any], build: Cal
         except RecursionError:
             ctx.record_error(_nesting_error(ctx))
             break
-        if not ctx.types_changed or ctx.passes > MAX_PASSES:
+        # An error may be due only to a type that was still unknown.
+        is_final = not ctx.types_changed and not (ctx.has_new_types and ctx.diagnostics)
+        if is_final or ctx.passes > MAX_PASSES:
             if not ctx.has_skipped_bodies or not ctx.diagnostics:
                 break
             # The errors are final. Start over with the skipped bodies, whose locals change the numbering of slots.

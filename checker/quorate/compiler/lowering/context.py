@@ -58,6 +58,7 @@ class LoweringContext:
         self.passes = 0
         # True if the bodies of statements with a faulty header are lowered too, only to report their errors.
         self.reports_nested_errors = False
+        self.has_skipped_history = False
         self.call_stack: list[Any] = []
         self.scope: Scope
         self.start_pass()
@@ -68,6 +69,7 @@ class LoweringContext:
         self.named_slots: dict[int, int] = {}
         self.label_count = 0
         self.types_changed = False
+        self.has_new_types = False
         self.has_skipped_bodies = False
         self.passes += 1
         self.sites: list[ir.Site] = []
@@ -129,7 +131,9 @@ class LoweringContext:
         if old is None or joined != old or container_tags(joined) != container_tags(old):
             if old is not None and joined != old and self.passes > PASSES_BEFORE_WIDENING:
                 joined = inherit_tags(widen_type(joined), joined)
-            self.types_changed = True
+            # Nothing has read a local before it has a type, so only a later change needs another pass.
+            self.types_changed |= old is not None
+            self.has_new_types = True
             self.slot_types[slot] = self.inferred_types[self.named_slots[slot]] = joined
             if self.passes >= MAX_PASSES:
                 message = f"this value grows with every loop iteration: {joined.describe()}"

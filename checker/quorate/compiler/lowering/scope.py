@@ -63,6 +63,8 @@ class SharedScope:
     sources: SourceCache
     sites: list[ir.Site] = field(default_factory=list)
     diagnostics: dict[Diagnostic, None] = field(default_factory=dict)
+    erased_actions: set[str] = field(default_factory=set)
+    """The actions that can run, and whose history updates were omitted."""
 
     @property
     def variables(self) -> list[str]:

@@ -25,7 +25,12 @@ MAX_ORDERS = math.factorial(8)
 
 
 def emit_canonicalizer(
-    module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...], *, tagged: bool = False
+    module: Module,
+    variables: tuple[tuple[str, Type], ...],
+    nodes: tuple[NodeType, ...],
+    *,
+    tagged: bool,
+    bags_break_ties: bool,
 ) -> None:
     """Add two functions to a module, for states of `variables` that are symmetric in the node types `nodes`.
 
@@ -36,14 +41,21 @@ def emit_canonicalizer(
         Swaps the node with the global index `number` and the next node.
 
     If `tagged`, each state is followed by one word per node. These tags move with their nodes and affect nothing else.
+    With `bags_break_ties`, a step that changes only a bag, such as the network, usually keeps the nodes sorted.
     """
-    _CanonicalizerEmitter(module, variables, nodes, tagged).emit()
+    _CanonicalizerEmitter(module, variables, nodes, tagged, bags_break_ties).emit()
 
 
 class _CanonicalizerEmitter:
     def __init__(
-        self, module: Module, variables: tuple[tuple[str, Type], ...], nodes: tuple[NodeType, ...], tagged: bool
+        self,
+        module: Module,
+        variables: tuple[tuple[str, Type], ...],
+        nodes: tuple[NodeType, ...],
+        tagged: bool,
+        bags_break_ties: bool,
     ) -> None:
+        self.bags_break_ties = bags_break_ties
         self.module, self.variables, self.nodes = module, variables, nodes
         self.layout: StateLayout = state_layout(variables)
         self.offsets = node_offsets(nodes)
@@ -148,7 +160,7 @@ class _CanonicalizerEmitter:
         )
         signatures, ends = b.stack_array(I64, self.node_count), b.stack_array(I64, self.node_count + 1)
         arrays = {node: b.gep(signatures, start) for node, start in zip(self.nodes, self.offsets, strict=True)}
-        emitter = TableSignatureEmitter(b, self.variables, self.layout, arrays)
+        emitter = TableSignatureEmitter(b, self.variables, self.layout, arrays, bags_break_ties=self.bags_break_ties)
         with b.for_range(0, count) as position:
             state = b.gep(states, b.mul(position, i64(self.stride)))
             emitter.emit_signatures(state)

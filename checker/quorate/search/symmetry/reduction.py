@@ -54,12 +54,15 @@ class SymmetryFinder:
         why_not: NoSymmetryReason | None = None,
         *,
         keeps_order: bool = True,
+        state_cost: int = 1,
     ) -> None:
         """Passing `why_not` disables symmetry reduction for that reason. Unless `keeps_order`, the attempt at
-        reduction replaces `system` with an equivalent one in which nodes whose order is unused are symmetric."""
+        reduction replaces `system` with an equivalent one in which nodes whose order is unused are symmetric.
+        `state_cost` is the approximate number of states that the search expands for each that it stores."""
         self.system, self.cache_dir, self.keeps_order = system, cache_dir, keeps_order
-        self.is_pending, self.threshold = why_not is None, MIN_STATES_TO_REDUCE
-        self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(MIN_STATES_TO_REDUCE)
+        self.is_pending = why_not is None
+        self.threshold = MIN_STATES_TO_REDUCE // state_cost
+        self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(self.threshold)
 
     def should_try_reduction(self, state_count: int) -> bool:
         """Return True if a search of this size should call `build_canonicalizer` now."""

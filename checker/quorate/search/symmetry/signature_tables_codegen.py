@@ -40,8 +40,11 @@ class TableSignatureEmitter(SignatureEmitter):
         variables: tuple[tuple[str, Type], ...],
         layout: StateLayout,
         signatures: dict[NodeType, Value],
+        *,
+        bags_break_ties: bool,
     ) -> None:
         super().__init__(builder, variables, layout, signatures)
+        self.bags_break_ties = bags_break_ties
         count = sum(node.n for node in signatures)
         self.stride = 1 << (count - 1).bit_length() if count < 8 else -(-count // 8) * 8
         """The length of a row in words, padded to whole vectors."""
@@ -65,6 +68,7 @@ class TableSignatureEmitter(SignatureEmitter):
         b = self.b
         if self.signatures.keys().isdisjoint(symmetric_node_types(kind)):
             return
+        self.only_breaks_ties = self.bags_break_ties and isinstance(kind, BagType)
         match kind:
             case _ if is_enumerable(kind) and self._fits_table(1 << min(WORD, width(kind))):
                 table = self._table(salt, 1 << width(kind), lambda inner, row: _fill_value(inner, row, kind, salt))

@@ -48,6 +48,8 @@ class SignatureEmitter:
         self.signatures = signatures
         self.marks = {kind: builder.stack_array(I64, kind.cardinality) for kind in signatures}
         self.labels = self.marks
+        self.only_breaks_ties = False
+        """True while contributions should go only to the low half of a signature."""
         self._zero_arrays(self.marks)
 
     def emit_signatures(self, state: Value) -> None:
@@ -156,6 +158,8 @@ class SignatureEmitter:
             case NodeType():
                 b.store_at(self.marks[kind], value, i64(MARKED_NODE_HASH))
                 contribution = self.splitmix64(b.add(context(), i64(salt)))
+                if self.only_breaks_ties:
+                    contribution = b.lshr(contribution, i64(32))
                 b.store_at(self.marks[kind], value, i64(0))
                 b.store_at(self.signatures[kind], value, b.add(b.load_at(self.signatures[kind], value), contribution))
             case OptionType():

@@ -103,8 +103,8 @@ def find_contradicting_instance(
     if not reads_history(type(build.model), [function for prop in spaces.properties for function in prop.functions]):
         # History variables would only multiply the states.
         build = build.without_history()
-    if (violation := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
-        return violation
+    if (small := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
+        return small
     # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
     remaining = None if deadline is None else deadline - time.perf_counter()
     if spaces.interrupted() or (remaining is not None and remaining <= 0):
