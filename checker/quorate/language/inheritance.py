@@ -65,7 +65,9 @@ def _check_removed_fairness(model: type, bases: list[type], merged: list[Any]) -
         own = _list_entries(base, "fairness")
         if entry in own or not isinstance(entry, FairnessSpec):
             continue
-        was_inherited = any(entry in _list_entries(ancestor, "fairness") for ancestor in base.__mro__)
+        inherited = [old for ancestor in base.__mro__ for old in _list_entries(ancestor, "fairness")]
+        unfair = set[str]().union(*map(_subjects, inherited)).difference(*map(_subjects, own))
+        was_inherited = entry in inherited or not unfair.isdisjoint(entry.actions)
         is_cleared_by_mixin = _is_mixin(base) and not own and isinstance(getattr(base, "fairness", None), list | tuple)
         if was_inherited or is_cleared_by_mixin:
             keeper = next(other for other in bases if entry in _list_entries(other, "fairness"))
@@ -183,9 +185,9 @@ def _is_conflict(model: Any, name: str, winner: type, loser: type) -> bool:
     if hidden is None and _is_assumption(vars(winner)[name]) and not _is_assumption(vars(loser)[name]):
         # The loser may have removed an inherited assumption, as in `bound = None`.
         return _is_assumption(_shared_definition(name, winner, loser))
-    if kept is None:
-        return _is_replaced_by_helper(model, name, winner, loser)
-    if hidden is None or kept is hidden:
+    if kept is None or hidden is None:
+        return _is_conflict_with_helper(model, name, winner, loser)
+    if kept is hidden:
         return False
     if isinstance(hidden, ActionDeclaration) and is_generated_tick(hidden):
         # `add_tick_action` checks that the remaining `tick` advances all timers.
@@ -205,24 +207,28 @@ def _is_conflict(model: Any, name: str, winner: type, loser: type) -> bool:
     return bool(_structure(kept) != _structure(hidden))
 
 
-def _is_replaced_by_helper(model: Any, name: str, winner: type, loser: type) -> bool:
-    """Return True if a plain method or constant of `winner` takes the place of a property, a condition of a property,
-    or an action that only `loser` knows."""
+def _is_conflict_with_helper(model: Any, name: str, winner: type, loser: type) -> bool:
+    """Decide a conflict in which one side is a plain method or constant. It is one if `loser` loses a property, or a
+    declaration or condition that `winner` does not know."""
     helper = vars(winner)[name]
     if isinstance(helper, FunctionType) and calls_super(helper):
         return False
     hidden = _declaration(loser, name)
     if isinstance(hidden, Property):
-        return True
+        # Removing a bound can hide no violation.
+        return not (_is_mixin(winner) and helper is None and _is_assumption(hidden))
     if _is_mixin(winner) or _shared_definition(name, winner, loser) is not None:
         return False
     if isinstance(hidden, ActionDeclaration):
         return not is_generated_tick(hidden) and not _is_step_of_replaced_process(model, loser, name)
     replaced = vars(loser)[name]
     properties = [*model._declarations(Property).values(), *_list_entries(model, "properties")]
-    conditions = (function for prop in properties if isinstance(prop, Property) for function in prop.functions)
+    conditions: list[Any] = [
+        function for prop in properties if isinstance(prop, Property) for function in prop.functions
+    ]
+    conditions += [entry.where for entry in _list_entries(model, "fairness") if getattr(entry, "where", None)]
     is_condition = any(function is replaced for function in conditions)
-    return isinstance(hidden, Process) or (is_condition and _structure(helper) != _structure(replaced))
+    return isinstance(hidden, Declaration) or (is_condition and _structure(helper) != _structure(replaced))
 
 
 def _shared_definition(name: str, first: type, second: type) -> Any:

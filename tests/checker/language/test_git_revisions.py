@@ -17,14 +17,21 @@ def edited(tmp_path, monkeypatch):
     (tmp_path / "link").symlink_to(real)
     (real / "counter.py").write_text(MODEL.format(1))
     (real / "alias.py").symlink_to(real / "counter.py")
+    (real / "next").mkdir()
+    (real / "next" / "counter.py").write_text(MODEL.format(3))
+    (real / "current").symlink_to(".")
     monkeypatch.chdir(tmp_path / "link")
     for command in ("init -q", "add .", "-c user.name=test -c user.email=test@example.com commit -qm old"):
         subprocess.run(["git", *command.split()], check=True)
     (real / "counter.py").write_text(MODEL.format(2))
+    (real / "current").unlink()
+    (real / "current").symlink_to("next")
     return tmp_path
 
 
-@pytest.mark.parametrize("path", ["counter.py", "alias.py", "../link/counter.py", "{}/link/counter.py"])
+@pytest.mark.parametrize(
+    "path", ["counter.py", "alias.py", "current/counter.py", "../link/counter.py", "{}/link/counter.py"]
+)
 def test_links_lead_to_the_committed_file(edited, path):
     with open_model(f"HEAD:{path.format(edited)}") as model:
         assert model().variables["n"].hi == 1

@@ -110,9 +110,10 @@ def test_the_fairness_of_all_bases_is_merged():
 
 @pytest.mark.parametrize("order", [list, reversed])
 @pytest.mark.parametrize("remaining", [[], None, [weak("down")]])
-def test_fairness_that_one_base_removes_and_another_keeps_is_an_error(order, remaining):
+@pytest.mark.parametrize("sibling", [{}, {"fairness": [strong("up")]}])
+def test_fairness_that_one_base_removes_and_another_keeps_is_an_error(order, remaining, sibling):
     base = derive(Root, fairness=[weak("up")])
-    bases = [*order([derive(base, fairness=remaining), derive(base)])]
+    bases = [*order([derive(base, fairness=remaining), derive(base, **sibling)])]
     assert error_codes(lambda: derive(*bases)) == {"Q027"}
     assert fairness_of(derive(*bases, fairness=[])) == {}
 
@@ -158,6 +159,7 @@ CONFLICTS = {
     "kind": ("safe", Bool(init=False), invariant(safe)),
     "helper and property": ("safe", other("safe", safe), invariant(safe)),
     "constant and property": ("safe", 3, invariant(safe)),
+    "constant and variable": ("x", 1, Bool(init=False)),
     "helper and action": ("reset", other("reset", reset), action(reset)),
     "parameter": ("size", Param(True), Param(2)),
 }
@@ -177,9 +179,11 @@ def test_two_overrides_of_one_property_are_an_error():
     assert error_codes(lambda: derive(*overrides)) == {"Q027"}
 
 
-def test_a_helper_may_not_replace_the_condition_of_another_base():
-    rules = derive(Root, safe=safe, settles=leads_to(safe, safe))
-    assert error_codes(lambda: derive(derive(Root, safe=other("safe", safe)), rules)) == {"Q027"}
+@pytest.mark.parametrize("intruder", [other("safe", safe), invariant(other("safe", safe))])
+@pytest.mark.parametrize("use", [{"settles": leads_to(safe, safe)}, {"fairness": [weak("up", where=safe)]}])
+def test_nothing_may_replace_the_condition_of_another_base(intruder, use):
+    rules = derive(Root, safe=safe, **use)
+    assert error_codes(lambda: derive(derive(Root, safe=intruder), rules)) == {"Q027"}
 
 
 @pytest.mark.parametrize(

@@ -23,6 +23,8 @@ from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES, f
 if TYPE_CHECKING:
     from quorate.language.model import Model
 
+LINK_MODE = b"120000"
+
 
 @contextlib.contextmanager
 def open_model(spec: str, faults: FaultBudgets | None = None, *, repository: Path = Path()) -> Iterator[type[Model]]:
@@ -59,11 +61,12 @@ def _find_copy(path: Path, root: Path, tree: Path) -> Path | None:
     """Return the exported copy of a file, whose path may be relative to the working directory or to `root`."""
     for folder in (Path.cwd(), root):
         working = folder / path
-        # The file may have become a link since the revision, so first resolve only its folder.
-        for real in (working.parent.resolve() / working.name, working.resolve()):
-            if not real.is_relative_to(root):
-                continue
-            copy = (tree / real.relative_to(root)).resolve()
+        # Links within the repository must be followed as they were in the revision.
+        inside = [working.relative_to(parent) for parent in working.parents if parent.resolve() == root]
+        if working.resolve().is_relative_to(root):
+            inside.append(working.resolve().relative_to(root))
+        for relative in inside:
+            copy = (tree / relative).resolve()
             # A committed link can lead back into the working tree.
             if copy.is_relative_to(tree) and copy.is_file():
                 return copy
@@ -80,11 +83,13 @@ def last_changed_revision(path: Path) -> str | None:
 
 
 def _export_revision(revision: str, root: Path, tree: Path) -> None:
-    """Write the Python files of a revision to `tree`, leaving the repository and its index untouched."""
+    """Write the Python files and links of a revision to `tree`, leaving the repository and its index untouched."""
     index = {"GIT_INDEX_FILE": str(tree.parent / "index")}
     chdir = ("-C", str(root))
     _git(*chdir, "read-tree", revision, revision=revision, env=index)
-    names = _git(*chdir, "ls-files", "-z", "*.py", revision=revision, env=index)
+    entries = _git(*chdir, "ls-files", "-z", "--stage", revision=revision, env=index).split(b"\0")
+    wanted = (entry for entry in entries if entry.endswith(b".py") or entry.startswith(LINK_MODE))
+    names = b"".join(entry.partition(b"\t")[2] + b"\0" for entry in wanted)
     _git(*chdir, "checkout-index", "-z", "--stdin", f"--prefix={tree}/", revision=revision, env=index, stdin=names)
 
 

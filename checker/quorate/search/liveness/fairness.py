@@ -12,7 +12,7 @@ from quorate.compiler import ir
 from quorate.execution.fairness_groups import FairnessGroup, group_of_step
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
-from quorate.language.types import Type
+from quorate.language.types import Type, version_types
 from quorate.search.liveness.edges_codegen import LabelRange
 from quorate.search.liveness.graph import FairnessTable
 
@@ -58,6 +58,10 @@ class EdgeLabels:
             for position, _ in labels.digits if labels.action == action else ():
                 choice = compiled.choices[position]
                 types.setdefault(choice.name, set()).add(choice.domain.type)
+        for name, declared in self._actions[action].arg_types.items():
+            # One member of a union may have a version, which fairness cannot distinguish.
+            if version_types(declared):
+                types.pop(name, None)
         return tuple(name for name, kinds in types.items() if sum(kind.cardinality for kind in kinds) > 1)
 
     def fairness_tables(self, constraints: Iterable[FairnessSpec]) -> tuple[FairnessTable, ...]:

@@ -23,7 +23,7 @@ def suggest_fairness_edits(missing: Constraints, model: Model, holds: FairnessOr
     undecorated |= {action.name for action in model._meta.actions if is_generated_tick(action)}
     entries = getattr(type(model), "fairness", ())
     entries = [item for item in entries if isinstance(item, FairnessSpec)] if isinstance(entries, list | tuple) else []
-    listed = {name for entry in entries for name in entry.actions}
+    listed = {name: entry for entry in entries for name in entry.actions}
 
     decorators: dict[str, list[str]] = {}
     added, others = [], []
@@ -31,7 +31,9 @@ def suggest_fairness_edits(missing: Constraints, model: Model, holds: FairnessOr
     options = _method_fairness_options(model, processes, transactions)
     for rule in _merge_step_fairness(missing, declared, options, holds):
         name = rule.name
-        if name in listed:
+        if name in listed and len(listed[name].actions) > 1:
+            others.append(f"{_as_list_entry(rule)} added to fairness, and {name} taken out of its group,")
+        elif name in listed:
             others.append(f"{_as_list_entry(rule)} in place of {name}'s entry in fairness")
         elif type(model).fault_actions.get(name) == "restart":
             others.append("a restart after every crash, which --faults does not guarantee,")

@@ -101,6 +101,8 @@ class RefinementChecker:
         sites, tally = self.search.kernel.system.sites, self.search.stats
         conditions = [sites[number].span.text() for number, cut in enumerate(tally.cuts) if cut]
         dropped = zip(self.abstract._meta.constraints(), tally.dropped, strict=False)
+        if any(violation.kind == "fault" for violation in tally.violations):
+            conditions.append(f"a failing step of {type(self.abstract).__name__}")
         return [*conditions, *(constraint.name for constraint, count in dropped if count)]
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:

@@ -249,3 +249,22 @@ def test_the_recheck_imports_neither_the_compiler_nor_the_search():
     program = "import sys; from quorate.analyses.check.recheck import recheck, temporal; print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", program], text=True).split()
     assert not [name for name in modules if name.startswith(("quorate.compiler", "quorate.codegen", "quorate.search"))]
+
+
+class FailsInTransit(Model):
+    Ask = Message()
+    network = Network(Ask, duplicates=False, capacity=1, late=0)
+    is_done = Bool(init=False)
+
+    @action
+    def ask(self):
+        assert len(self.network) == 0
+        self.network.send(self.Ask())
+
+    @receive(Ask)
+    def answer(self, m):
+        self.is_done = True
+
+
+def test_a_failure_that_late_prunes_is_no_disagreement():
+    assert check(FailsInTransit).recheck.is_complete

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,7 +14,10 @@ from quorate.language.state import State
 
 CALL_COST = 3
 """The cost of starting an action or a property. Reading a variable costs 1."""
+VALUES_PER_UNIT = 2
 POLL_INTERVAL = 1_000
+MAX_SECONDS_PER_UNIT = 30e-6
+"""A backstop in CPU time, far above the usual cost, for long loops that read no variable."""
 
 
 class OutOfWork(BaseException):
@@ -27,6 +31,12 @@ class RecheckBudget:
         self.remaining = units
         self._deadline = deadline
         self._next_poll = units
+        self._cpu_limit = time.process_time() + units * MAX_SECONDS_PER_UNIT
+
+    def start_call(self) -> None:
+        self.spend(CALL_COST)
+        if time.process_time() > self._cpu_limit:
+            raise OutOfWork
 
     def spend(self, units: int) -> None:
         """Raise OutOfWork if the budget is used up, the time is over or the user interrupts."""
@@ -54,7 +64,7 @@ class MeteredInterpreter(Interpreter):
         self.budget = budget
 
     def at(self, state: State, *, frozen: bool = True) -> Any:
-        self.budget.spend(CALL_COST)
+        self.budget.start_call()
         view = super().at(state, frozen=frozen)
         vars(view)["_interpreter"] = self
         return view
@@ -67,5 +77,5 @@ class MeteredInterpreter(Interpreter):
         # The interpreter lists all values of an argument before it tries the first.
         for name, kind in action.arguments.items():
             if name not in action.contents:
-                self.budget.require(kind.cardinality)
+                self.budget.spend(kind.cardinality // VALUES_PER_UNIT)
         return super().choices(action, state)

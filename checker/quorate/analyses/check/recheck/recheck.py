@@ -68,7 +68,9 @@ def _confirm_safety(space: LazyStateSpace, claimed: Sequence[Property], result: 
     transient = 0
     for total, state in enumerate(space.reachable(), 1):
         successors = space.successors(state)
-        if successors.failure is not None and not may_fail:
+        is_transient = late_bound is not None and late_bound.is_transient(state)
+        # In a transient state, the search need not try the steps that `late=` would prune.
+        if successors.failure is not None and not may_fail and not is_transient:
             _disagree(successors.failure, state)
         if successors.is_pruned and not result.cuts and not is_reduced:
             _disagree("a bound prunes a step", state)
@@ -77,7 +79,7 @@ def _confirm_safety(space: LazyStateSpace, claimed: Sequence[Property], result: 
         for prop in conditions:
             if not _holds_from(space, prop, state):
                 _disagree(f"{prop.name} is violated", state)
-        transient += late_bound is not None and late_bound.is_transient(state)
+        transient += is_transient
         # Give up as soon as the cost so far shows that the remaining states will not fit.
         average_cost = (units - space.budget.remaining) / total
         space.budget.require(average_cost * (distinct - total) * FORECAST_SHARE)
