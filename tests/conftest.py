@@ -6,6 +6,7 @@ import gc
 import io
 import json
 import time
+import uuid
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -58,6 +59,15 @@ def cache(request, tmp_path_factory) -> Iterator[Path]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_CACHE_HOME", str(home))
         yield home / "quorate"
+
+
+@pytest.fixture(autouse=True)
+def own_results(cache):
+    """Keep a suite from reusing the results of another test, which would skip the code under test."""
+    with pytest.MonkeyPatch.context() as patch:
+        folder = cache / "results" / uuid.uuid4().hex
+        patch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: folder)
+        yield
 
 
 @dataclass(frozen=True)

@@ -157,5 +157,10 @@ def test_a_shipped_variant_fails_after_as_many_steps(variant, is_quick, sweep_ea
     if not is_quick:
         sweep_eagerly()
     full, reduced = check(build, properties=names), check(build, properties=names, reduce=True)
-    assert (reduced.exit_code, len(reduced.trace or ())) == (full.exit_code, len(full.trace or ()))
+    assert reduced.exit_code == full.exit_code
+    if build.model._meta.late_bound is None:
+        assert len(reduced.trace or ()) == len(full.trace or ())
+    else:
+        # The full search counts a step with its deliveries as one, so its trace need not have the fewest steps.
+        assert len(reduced.trace) <= len(full.trace)
     assert reduced.is_reduced or not is_quick

@@ -194,21 +194,47 @@ def copy_of(quorate, tmp_path_factory):
     return create
 
 
-@pytest.mark.parametrize(
-    "edit",
-    [
-        pytest.param(edit, id=edit.name, marks=pytest.mark.slow if edit.name in IN_CI else pytest.mark.full)
-        for edit in EDITS
-    ],
-)
-def test_edit_gets_the_right_answer(edit, copy_of, quorate, tmp_path, monkeypatch):
-    folder = shutil.copytree(copy_of(edit.protocol), tmp_path / "edited", ignore=shutil.ignore_patterns("__pycache__"))
-    text = (folder / edit.file).read_text()
-    for old, new in edit.replacements.items():
-        assert old in text
-        text = text.replace(old, new, 1)
-    (folder / edit.file).write_text(text)
-    monkeypatch.chdir(folder)
-    outcome = quorate("test", "--format", "json", "-q", "--workers", "1")
-    assert json.loads(outcome.out)["answer"] in edit.answers, outcome.out
-    assert edit.exit_code in (None, outcome.code)
+@pytest.fixture
+def run_edited(copy_of, quorate, tmp_path, monkeypatch):
+    """A function that runs the suite of an edited copy, checks its answer, and returns its JSON report."""
+
+    def run(edit, *options):
+        folder = tmp_path / "edited"
+        shutil.copytree(
+            copy_of(edit.protocol), folder, ignore=shutil.ignore_patterns("__pycache__"), dirs_exist_ok=True
+        )
+        text = (folder / edit.file).read_text()
+        for old, new in edit.replacements.items():
+            assert old in text
+            text = text.replace(old, new, 1)
+        (folder / edit.file).write_text(text)
+        monkeypatch.chdir(folder)
+        outcome = quorate("test", "--format", "json", "-q", "--workers", "1", *options)
+        report = json.loads(outcome.out)
+        assert report["answer"] in edit.answers, outcome.out
+        assert edit.exit_code in (None, outcome.code)
+        return report
+
+    return run
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("edit", [edit for edit in EDITS if edit.name in IN_CI], ids=lambda edit: edit.name)
+def test_edit_gets_the_right_answer(edit, run_edited):
+    assert run_edited(edit)["answer"] in edit.answers
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("edit", EDITS, ids=lambda edit: edit.name)
+def test_a_warm_run_has_the_right_answer_and_the_claims_of_a_fresh_one(edit, run_edited, copy_of, monkeypatch):
+    # The cache has the results of the unedited protocol, and of the edits before this one.
+    results = copy_of(edit.protocol).parent / "results"
+    monkeypatch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: results)
+    run_edited(harmless("no edit", edit.protocol, edit.file, {}, same_behavior=True))
+    if "undecided" in edit.answers:
+        # Whether the hunt finds these bugs in time depends on the machine, and not on the cache.
+        monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
+    warm = run_edited(edit)
+    fresh = run_edited(edit, "--fresh")
+    assert (warm["answer"], warm["exit_code"]) == (fresh["answer"], fresh["exit_code"])
+    assert [check["claims"] for check in warm["checks"]] == [check["claims"] for check in fresh["checks"]]

@@ -9,7 +9,7 @@ from typing import Any, Self, TypeVar
 
 from quorate.compiler import ir
 from quorate.compiler.compile import ModelCompiler
-from quorate.host.cache import default_cache_dir
+from quorate.host.cache import NO_RESULTS, ResultStore, default_cache_dir
 from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate.language.model import Model, as_model_instance, with_history
 from quorate.language.properties.base import Property
@@ -24,8 +24,12 @@ class ModelBuild:
     is unchanged, so it must not outlive that call. As a context manager it also retains a completed search for reuse.
     """
 
-    def __init__(self, model: Model | type[Model], cache_dir: Path | None = None) -> None:
-        """Create a build whose persistent artifacts go to `cache_dir`, by default the user's cache folder."""
+    def __init__(
+        self, model: Model | type[Model], cache_dir: Path | None = None, results: ResultStore = NO_RESULTS
+    ) -> None:
+        """Create a build whose persistent artifacts go to `cache_dir`, by default the user's cache folder. Proofs
+        reuse the obligations in `results`."""
+        self.results = results
         self.model, self.cache_dir = as_model_instance(model), cache_dir or default_cache_dir()
         self._compilation = ModelCompiler(self.model)
         self._artifacts: dict[tuple[Hashable, ...], Any] = {}
@@ -73,7 +77,7 @@ class ModelBuild:
         model = type(self.model)(**(dict(self.model._meta.parameters_in_use) | dict(values)))
         other = self._by_parameters.get(_parameter_key(model))
         if other is None:
-            other = self._by_parameters[_parameter_key(model)] = ModelBuild(model, self.cache_dir)
+            other = self._by_parameters[_parameter_key(model)] = ModelBuild(model, self.cache_dir, self.results)
             other._by_parameters = self._by_parameters
         return other
 
@@ -91,15 +95,15 @@ class ModelBuild:
     def with_selected_lemmas(self, names: Sequence[str] | None) -> ModelBuild:
         """Return the build in which the lemmas among `names` are properties: this one, if there are none."""
         model = with_selected_lemmas(self.model, names)
-        return self if model is self.model else ModelBuild(model, self.cache_dir)
+        return self if model is self.model else ModelBuild(model, self.cache_dir, self.results)
 
 
 def _build_with_history(build: ModelBuild) -> ModelBuild:
-    return ModelBuild(with_history(build.model), build.cache_dir)
+    return ModelBuild(with_history(build.model), build.cache_dir, build.results)
 
 
 def _build_of_class(build: ModelBuild, model: type[Model]) -> ModelBuild:
-    return ModelBuild(model(**build.model._meta.parameters_in_use), build.cache_dir)
+    return ModelBuild(model(**build.model._meta.parameters_in_use), build.cache_dir, build.results)
 
 
 def _parameter_key(model: Model) -> tuple[tuple[str, Any], ...]:

@@ -6,7 +6,7 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from quorate.data.errors import Span
+from quorate.data.errors import Span, join_names
 from quorate.data.trace import Data, Trace
 
 
@@ -66,3 +66,22 @@ class CompleteSearch:
 
     properties: tuple[str, ...]
     is_bounded: bool
+
+
+class ProofNotice(str):
+    """A progress message of a proof that reports a finding, and so should stay on the screen."""
+
+    __slots__ = ()
+
+
+@dataclass(frozen=True)
+class IncompleteUses:
+    """A property whose proof needed the `missing` lemmas besides those that its `uses` lists."""
+
+    property: str
+    listed: tuple[str, ...]
+    missing: tuple[str, ...]
+
+    def __str__(self) -> str:
+        names = ", ".join(f'"{name}"' for name in (*self.listed, *self.missing))
+        return f"{self.property} also needs {join_names(self.missing)}; to save that search, write uses=[{names}]"

@@ -8,7 +8,7 @@ from typing import Self
 
 from quorate.data.errors import Diagnostic, Exit, Span
 from quorate.data.liveness_proof import LivenessOutcome
-from quorate.data.obligations import CompleteSearch, Diagnosis
+from quorate.data.obligations import CompleteSearch, Diagnosis, IncompleteUses
 from quorate.data.proof_scope import ProofScope
 from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons import parameterized
@@ -98,6 +98,7 @@ class ProofResult(Renderable):
     complete_search: CompleteSearch | None = None
     liveness: tuple[LivenessOutcome, ...] = ()
     """The outcome of each liveness property that was attempted."""
+    incomplete_uses: tuple[IncompleteUses, ...] = ()
 
     @property
     def missing(self) -> tuple[str, ...]:

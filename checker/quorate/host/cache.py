@@ -26,10 +26,11 @@ class CacheEntry:
     """The file for the answer to one question. An entry whose `path` is None is always a miss."""
 
     path: Path | None
+    is_write_only: bool = False
 
     def read(self) -> bytes | None:
         """Return the stored answer, or None if it is missing or damaged."""
-        if self.path is None:
+        if self.path is None or self.is_write_only:
             return None
         try:
             stored = self.path.read_bytes()
@@ -68,6 +69,20 @@ def cache_entry(folder: Path | None, kind: str, *question: object) -> CacheEntry
     if folder is None:
         return CacheEntry(None)
     return CacheEntry(folder / f"{question_digest(source_digest(), *question)}.{kind}")
+
+
+@dataclass(frozen=True)
+class ResultStore:
+    """The part of the cache from which a suite reuses results. With `is_fresh`, it is written but not read."""
+
+    folder: Path | None = None
+    is_fresh: bool = False
+
+    def entry(self, kind: str, *question: object) -> CacheEntry:
+        return CacheEntry(cache_entry(self.folder, kind, sys.version, *question).path, self.is_fresh)
+
+
+NO_RESULTS = ResultStore()
 
 
 def _checksum(path: Path, content: bytes) -> bytes:

@@ -29,10 +29,10 @@ def question_digest(*parts: object) -> str:
 
     Raises UndescribableError if a part is not plain data.
     """
-    return digest(_Describer().describe(parts))
+    return digest(QuestionDescriber().describe(parts))
 
 
-class _Describer:
+class QuestionDescriber:
     """A serializer of plain data. Its output does not depend on which equal objects are shared."""
 
     def __init__(self) -> None:

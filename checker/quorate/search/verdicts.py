@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -198,20 +198,7 @@ class CheckResultBuilder:
 
     @functools.cached_property
     def _condition_coverage(self) -> tuple[Covered, ...]:
-        """The coverage of each condition in source order, merged over all sites at which it was inlined."""
-        system = self.kernel.system
-        outcomes: dict[tuple[str, Span], tuple[bool, bool]] = {}
-        for site, first, second in decode_coverage(self.kernel.coverage_plans, self.search.coverage):
-            kind = system.sites[site].kind
-            if kind.startswith(UNCAUGHT):
-                continue
-            key = (kind if kind in ("require", "within", "branch") else "quantifier", system.sites[site].span)
-            before = outcomes.get(key, (False, False))
-            outcomes[key] = (before[0] or first, before[1] or second)
-        return tuple(
-            Covered(kind, _strip_outer_parentheses(span.text()), span, *bits)
-            for (kind, span), bits in sorted(outcomes.items(), key=lambda item: (item[0][1].path, item[0][1].line))
-        )
+        return condition_coverage(self.kernel.system, decode_coverage(self.kernel.coverage_plans, self.search.coverage))
 
     @functools.cached_property
     def _unchanged_variables(self) -> tuple[str, ...]:
@@ -359,6 +346,26 @@ class CheckResultBuilder:
         # A condition such as `self.crashes == 0 or ...` switches itself off where the parameters allow no witness.
         is_trivial = witness is not None and static_truth(self.kernel.system.properties[index].condition, None) is True
         return PropertyResult(prop.name, prop.kind, verdict, prop.doc, witness=witness, is_applicable=not is_trivial)
+
+
+def coverage_point(site: ir.Site) -> tuple[str, Span]:
+    """Return the kind and place under which reports list a site's coverage."""
+    return site.kind if site.kind in ("require", "within", "branch") else "quantifier", site.span
+
+
+def condition_coverage(system: ir.System, bits: Iterable[tuple[int, bool, bool]]) -> tuple[Covered, ...]:
+    """Return the coverage of each condition in source order, merged over all sites at which it was inlined."""
+    outcomes: dict[tuple[str, Span], tuple[bool, bool]] = {}
+    for site, first, second in bits:
+        if system.sites[site].kind.startswith(UNCAUGHT):
+            continue
+        key = coverage_point(system.sites[site])
+        before = outcomes.get(key, (False, False))
+        outcomes[key] = (before[0] or first, before[1] or second)
+    return tuple(
+        Covered(kind, _strip_outer_parentheses(span.text()), span, *merged)
+        for (kind, span), merged in sorted(outcomes.items(), key=lambda item: (item[0][1].path, item[0][1].line))
+    )
 
 
 def _strip_outer_parentheses(text: str) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import TextIO
 
 from quorate.data.nouns import pluralize
+from quorate.data.obligations import ProofNotice
 from quorate.data.results import Progress, Walks
 from quorate.host.console import enable_ansi_escapes
 from quorate_reports.text.wording import format_bytes, format_duration, format_rate, format_walks
@@ -29,8 +30,11 @@ class StatusLine:
         self.is_shown = False
 
     def show(self, text: str) -> None:
-        self.stream.write(ERASE_LINE + text[: self.width - 1] if self.is_live else text + "\n")
-        self.is_shown = self.is_live
+        is_transient = self.is_live and not isinstance(text, ProofNotice)
+        if not is_transient:
+            self.clear()
+        self.stream.write(ERASE_LINE + text[: self.width - 1] if is_transient else text + "\n")
+        self.is_shown = is_transient
         self.stream.flush()
 
     def clear(self) -> None:

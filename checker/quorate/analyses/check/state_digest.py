@@ -8,20 +8,21 @@ The digest is the sum of the states' hashes. Symmetric nodes are hashed by their
 from __future__ import annotations
 
 import ctypes
+import time
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS
+from quorate.codegen.kernel import ADDRESS, OPTIMIZER_BYTES_PER_SECOND
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.jit import ModuleSource, compile_module
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I64, POINTER, Module, i64
 from quorate.codegen.packing.layout import state_layout
 from quorate.language.types import Type
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.signatures_codegen import SignatureEmitter
 
-MIN_STATES_TO_OPTIMIZE = 1_000_000
-"""Hashing fewer states takes less time than optimizing the code for it."""
+SAMPLE_STATES = 2_000
+"""The number of states on which the unoptimized code is timed."""
 
 
 def digest_states(
@@ -30,9 +31,18 @@ def digest_states(
     """Return a non-cryptographic digest, as 16 hex digits, of the `count` packed states at `address`. Under symmetry
     reduction, `sizes` is a u64 array with each state's orbit size."""
     source = ModuleSource(_emit_module, variables)
-    code = compile_module(source, cache_dir, quick=count < MIN_STATES_TO_OPTIMIZE, unroll=False)
-    total = code.function("digest", ctypes.c_uint64, [ADDRESS, ctypes.c_int64, ADDRESS])(address, count, sizes)
-    return f"{total:016x}"
+    code = compile_module(source, cache_dir, quick=True, unroll=False)
+    if code.quick and count > SAMPLE_STATES:
+        start = time.thread_time()
+        _sum_hashes(code, address, SAMPLE_STATES, sizes)
+        forecast = (time.thread_time() - start) * count / SAMPLE_STATES
+        if forecast > len(code.object_code) / OPTIMIZER_BYTES_PER_SECOND:
+            code = compile_module(source, cache_dir, unroll=False)
+    return f"{_sum_hashes(code, address, count, sizes):016x}"
+
+
+def _sum_hashes(code: CompiledModule, address: int, count: int, sizes: Any) -> int:
+    return int(code.function("digest", ctypes.c_uint64, [ADDRESS, ctypes.c_int64, ADDRESS])(address, count, sizes))
 
 
 def _emit_module(variables: tuple[tuple[str, Type], ...]) -> Module:

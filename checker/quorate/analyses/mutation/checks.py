@@ -13,7 +13,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.runner import CheckResources, run_on_build
 from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.compiler.build import ModelBuild
-from quorate.data.results import CheckResult, Progress
+from quorate.data.results import CheckResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.faults.injection import with_faults
@@ -98,7 +98,7 @@ class MutationCheck:
         """Run the check on one thread, because several mutants are checked in parallel."""
         # The original model is the baseline of its mutants, so a search needs its digest.
         check = replace(self.definition, limits=limits, origin=CheckOrigin(has_baseline=True))
-        reports: list[Progress] = []
+        reports: list[Any] = []
         outcome = run_on_build(
             check, build, CheckResources(threads=1, interrupted=interrupted, on_progress=reports.append)
         )

@@ -70,6 +70,7 @@ class ProofAttempt:
             tried=general.parameters if len(general.goals) < len(goals) else (),
             refused=general.unsupported,
             gaps=general.gaps,
+            incomplete_uses=general.incomplete_uses,
             instance_gaps=self.instance.gaps,
             diagnosis=self.diagnosis,
             complete_search=self.instance.complete_search,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 import itertools
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Protocol
 
@@ -30,6 +31,7 @@ from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.initial_states import holds_in_initial_state
 
+REPORT_SECONDS = 2.0
 MAX_INITIAL = 100_000
 PRESERVATION_STATUS = {"yes": "preserved", "no": "broken", "unknown": "unknown"}
 
@@ -68,6 +70,9 @@ class Prover:
         self.gaps: dict[int, ProofGap] = {}
         """The obligation at which each property failed in the latest Houdini run, in order of failure."""
         self.seconds: dict[int, float] = dict.fromkeys(self.indices, 0.0)
+        self._next_report = time.perf_counter() + REPORT_SECONDS
+        numbers = {prop.name: number for number, prop in enumerate(self.properties)}
+        self.uses = [{numbers[name] for name in prop.used_names if name in numbers} for prop in self.properties]
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
         """Omit the callbacks and answers, because a spawned worker only calls `make_solver`."""
@@ -174,11 +179,14 @@ class Prover:
         ]
         for count, (query, answer) in enumerate(self._dispatch_queries(pool, timed), 1):
             self.seconds[query.goal] += answer.seconds
-            if answer.seconds > 1.0:
-                name = self.properties[query.goal].name
-                suffix = f" after {self.action_names[query.action]}" if query.kind == "step" else ""
-                self.log(f"{count}/{len(timed)}: {name}{suffix} took {answer.seconds:.1f} s")
+            if time.perf_counter() > self._next_report:
+                self._next_report = time.perf_counter() + REPORT_SECONDS
+                self.log(f"obligation {count:,} of {len(timed):,} in this round: {self.describe(query)}")
             yield query, answer
+
+    def describe(self, query: Query) -> str:
+        name = self.properties[query.goal].name
+        return f"{name} after {self.action_names[query.action]}" if query.kind == "step" else name
 
     def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         return self._answer_with_uses(pool, queries)
@@ -192,15 +200,18 @@ class Prover:
                 spent[originals[query]] = answer.seconds
             else:
                 yield originals[query], answer
-        for query, answer in pool.answers(list(spent), self.stopped):
+        for query, answer in self._answer_beyond_uses(pool, list(spent)):
             yield query, dataclasses.replace(answer, seconds=answer.seconds + spent[query])
+
+    def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
+        return pool.answers(queries, self.stopped)
 
     def restrict_to_uses(self, query: Query) -> Query:
         """Keep only the goal and its `uses` as hypotheses. None is added, so a dropped lemma is never assumed."""
         goal = self.properties[query.goal]
         if query.kind != "step" or goal.uses is None:
             return query
-        used = tuple(n for n in query.hypotheses if n == query.goal or self.properties[n].name in goal.used_names)
+        used = tuple(n for n in query.hypotheses if n == query.goal or n in self.uses[query.goal])
         return dataclasses.replace(query, hypotheses=used, is_exact=True)
 
     def proved_properties(self) -> set[int]:

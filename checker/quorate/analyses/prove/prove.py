@@ -29,7 +29,7 @@ from quorate.data.obligations import Diagnosis
 from quorate.data.proof_results import ProofResult
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
-from quorate.language.model import Model, with_history
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.smt.query_files import create_query_folder, saving_queries
 
@@ -119,7 +119,7 @@ def prove(
 
 
 def prove_with_defaults(
-    instance: Model,
+    model: Model | ModelBuild,
     assignments: Sequence[str],
     *,
     infers_lemmas: bool = True,
@@ -131,10 +131,10 @@ def prove_with_defaults(
     Missing lemmas are inferred for `max_time` seconds, or else for `LEMMA_SECONDS`. The other `options` are those of
     `quorate.prove`.
     """
-    instance = with_history(instance)
+    build = as_build(model, None).with_history()
     return prove(
-        instance,
-        for_any=free_parameters(instance, assignments),
+        build,
+        for_any=free_parameters(build.model, assignments),
         lemma_time=lemma_seconds(max_time) if infers_lemmas else 0.0,
         liveness_time=LIVENESS_SECONDS,
         max_time=max_time,

@@ -58,6 +58,8 @@ class Query:
     minimize_core: bool = True
     strategies: tuple[bool, ...] = (True, False)
     is_exact: bool = False
+    spare: tuple[int, ...] = ()
+    """Further hypotheses for a step that the others did not prove, which the solver adds one at a time."""
 
     @property
     def effort(self) -> float:
@@ -87,6 +89,8 @@ class QueryAnswer:
     states: tuple[Mapping[str, Any], ...] = ()
     why: InconclusiveReason | None = None
     sites: tuple[int | None, ...] = ()
+    is_implication: bool = False
+    """True if the goal follows from the `core` within one state, which says nothing about the step."""
 
 
 class QuerySolver(Protocol):

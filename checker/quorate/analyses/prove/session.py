@@ -27,9 +27,9 @@ from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import LoadError
-from quorate.data.obligations import CompleteSearch, Diagnosis, Finding
+from quorate.data.obligations import CompleteSearch, Diagnosis, Finding, ProofNotice
 from quorate.data.optional_step import OptionalStep
-from quorate.data.reasons.parameterized import LemmaNotEncodable
+from quorate.data.reasons.parameterized import LemmaNotEncodable, describe_proof_gap
 from quorate.data.reasons.unproved import ProvedForInstance
 from quorate.data.reasons.vacuous import (
     ActionsProvedDead,
@@ -82,11 +82,21 @@ class ProofSession:
         general = self.prove_parameterized(build, required, optional) if self.goals else ParameterizedResult()
         for message in dict.fromkeys(item.message for item in general.unsupported_transactions):
             self.log(message)
+        if required and not self.stopped():
+            self._announce_obstacle(general)
         proved = {result.name for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in proved]
         if (unproved or not proved) and general.parameters and not general.unsupported:
             build = self.find_failing_instance(build, general.parameters, unproved) or build
         return self.complete_attempt(build, general, required, explore_time)
+
+    def _announce_obstacle(self, general: ParameterizedResult) -> None:
+        """Report the first reason why a required proof has failed, before the slower steps that explain it."""
+        if general.unsupported and not general.unsupported_transactions:
+            first = general.unsupported[0]
+            self.log(ProofNotice(first.message if first.span is None else f"{first.span.place()}: {first.message}"))
+        elif general.gaps:
+            self.log(ProofNotice(f"not proved yet: {describe_proof_gap(general.gaps[0])}"))
 
     def complete_attempt(
         self, build: ModelBuild, general: ParameterizedResult, required: Sequence[str], explore_time: float

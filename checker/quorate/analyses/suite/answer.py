@@ -23,7 +23,7 @@ class SuiteAnswer(StrEnum):
 
 
 def decide_answer(outcomes: Sequence[CheckOutcome]) -> SuiteAnswer:
-    failures = [outcome for outcome in outcomes if outcome.problems]
+    failures = [outcome for outcome in outcomes if outcome.problems and not outcome.is_skipped]
     if any(outcome.is_unexpected_violation for outcome in failures):
         return SuiteAnswer.BROKEN
     if any(outcome.error is not None for outcome in failures):

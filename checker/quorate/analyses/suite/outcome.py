@@ -12,7 +12,7 @@ from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.data.errors import Exit, did_you_mean
 from quorate.data.proof_results import ProofResult
-from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
+from quorate.data.results import CheckResult, Covered, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated, exit_code
 from quorate.language.properties.base import violates
@@ -91,7 +91,9 @@ class CheckOutcome:
     """True if `counterexample` is an unexpected violation that was found beside the expected one."""
     is_interrupted: bool = False
     is_skipped: bool = False
-    """True for a proof whose model is already known to be unsafe."""
+    """True for a proof whose model is already known to be unsafe, and for the checks that `fail_fast` omits."""
+    is_reused: bool = False
+    """True if the outcome is that of an earlier run. Its `result` then has no witnesses, coverage or warnings."""
     check_to_add: str | None = None
     """The `[[check]]` table of this search, if the hunt ran it and the suite lacks it."""
 
@@ -199,17 +201,17 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         levels=result.levels,
         actions={action.name: (action.enabled, action.generated) for action in result.actions},
         properties={item.name: item.verdict.name for item in result.properties},
-        coverage=_coverage_warnings(result),
+        coverage=coverage_warnings(result.coverage),
         labels=action_labels(result),
         is_reduced=bool(result.reductions),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 
 
-def _coverage_warnings(result: CheckResult) -> dict[str, str]:
+def coverage_warnings(coverage: Iterable[Covered]) -> dict[str, str]:
     """Return the coverage warnings keyed by the condition's source, so that moving a line does not change them."""
     by_condition: dict[str, set[str]] = {}
-    for point in result.coverage:
+    for point in coverage:
         if point.suspicion is not None:
             by_condition.setdefault(f"{point.kind}: {point.condition}", set()).add(point.suspicion)
     return {condition: ", ".join(sorted(warnings)) for condition, warnings in sorted(by_condition.items())}

@@ -10,6 +10,7 @@ from quorate.analyses.prove.defaults import free_parameters
 from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
@@ -18,23 +19,31 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.model import Model
 
 
-def run_proof(check: ProofCheck, model: Model, interrupted: Callable[[], bool] | None, workers: int) -> CheckOutcome:
+def run_proof(
+    check: ProofCheck,
+    build: ModelBuild,
+    interrupted: Callable[[], bool] | None,
+    workers: int,
+    on_progress: Callable[[str], None] | None,
+) -> CheckOutcome:
     """Prove a model with `workers` solver processes, for all values of the parameters that are `any`.
 
     Like the command, the proof also tries all values of the parameters that the check omits. The check requires only
     their defaults, so a failure at other values leads to a proof at the defaults, and to a warning.
     """
+    model = build.model
     unbounded, _ = check.expand_parameters(type(model))
 
     def attempt(check: ProofCheck) -> CheckOutcome:
         result = prove_with_defaults(
-            model,
+            build,
             check.assignments,
             unbounded=unbounded,
             infers_lemmas=check.infers_lemmas,
             properties=check.properties or None,
             max_time=check.limits.get("max_time"),
             workers=workers,
+            on_progress=on_progress,
             interrupted=interrupted,
         )
         return _require_all_values(build_outcome(check, result), unbounded)

@@ -64,7 +64,7 @@ class SuiteResult(Renderable):
     @property
     def exit_code(self) -> Exit:
         """The exit code of the most severe finding."""
-        codes = [outcome_exit_code(outcome) for outcome in self.outcomes]
+        codes = [outcome_exit_code(outcome) for outcome in self.outcomes if not outcome.is_skipped]
         codes += [Exit.VACUOUS for _ in self.stale]
         codes += [update.error.exit_code for update in self.updates if update.error is not None]
         return Exit.of_all(codes)

@@ -39,6 +39,11 @@ class SuiteBaselines:
                 baseline = Baseline() if suite.protocol else read_baseline(suite.lock)
             self.by_suite[suite.path] = baseline
 
+    def recorded_steps(self, check: SuiteCheck) -> int:
+        """Return the number of steps that a check generated when it was recorded, or 0."""
+        counts = self.by_suite[check.origin.suite].records.get(check.name, CheckRecord()).counts
+        return 0 if counts is None else counts.generated
+
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
         record = self.by_suite[outcome.check.origin.suite].records.get(outcome.check.name, CheckRecord())

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
@@ -17,14 +17,16 @@ from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.result import SuiteResult
+from quorate.analyses.suite.reuse.outcomes import OutcomeCache, result_folder
 from quorate.analyses.suite.review import SuiteBaselines
 from quorate.analyses.suite.runner import CheckResources, run_check
-from quorate.analyses.suite.scheduler import run_checks
+from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
 from quorate.data.errors import Exit, NothingCheckedError
 from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
+from quorate.host.cache import ResultStore
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
 
@@ -35,8 +37,11 @@ class SuiteObserver:
     def on_start(self, checks: Sequence[SuiteCheck]) -> None:
         """Receive the checks that will run."""
 
-    def on_progress(self, name: str, progress: Progress | None) -> None:
-        """Receive None when a check starts, and then its progress a few times per second."""
+    def on_progress(self, name: str, progress: Progress | str | None) -> None:
+        """Receive None when a check starts, and then its progress a few times per second, as text for a proof."""
+
+    def on_tick(self) -> None:
+        """Receive a sign of life. This is called very often, possibly on other threads and in forked processes."""
 
     def on_finished(self, outcome: CheckOutcome) -> None:
         """Receive the outcome of a check."""
@@ -54,6 +59,8 @@ def run_suite(
     only: str | Sequence[str] = (),
     big: bool = False,
     update: bool = False,
+    fail_fast: bool = False,
+    fresh: bool = False,
     workers: int | None = None,
     max_time: float | None = None,
     explain_changes: bool = True,
@@ -67,7 +74,8 @@ def run_suite(
 
     `path` is a suite file, its folder, the name of a shipped protocol, or a list of these (default: the suite in the
     working directory). `only` selects checks by patterns of their names, and `big` adds those with `size = "big"`.
-    `update` rewrites the baseline if the run is verified. No other file of the project is written.
+    `update` rewrites the baseline if the run is verified. No other file of the project is written. `fail_fast` stops
+    at the first unexpected result, and `fresh` reuses no result of an earlier run.
 
     `workers` checks run in parallel (default: one per CPU), each for at most `max_time` seconds. `explain_changes`
     compares a model that differs from the baseline with its version in git. `interrupted` replaces Ctrl-C as the stop
@@ -76,13 +84,20 @@ def run_suite(
     Raises UsageError for an invalid suite or baseline, and NothingCheckedError if no check is selected.
     """
     start = time.perf_counter()
-    observer = observer or SuiteObserver()
+    observer = SuiteObserver() if observer is None else observer
     patterns = [only] if isinstance(only, str) else only
     suites = load_suites([path] if isinstance(path, str | Path) else path)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
     baselines = SuiteBaselines(suites, checks, is_update=update)
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
-        outcomes = _run_checks(checks, baselines, workers or default_workers(), stopped, observer)
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted:
+
+        def stopped() -> bool:
+            # Every long step polls this.
+            observer.on_tick()
+            return is_interrupted()
+
+        cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
+        outcomes = _CheckRun(baselines, cache, stopped, observer, fail_fast).run(checks, workers or default_workers())
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
         outcomes += hunter.find_bugs()
         result = SuiteResult(
@@ -146,27 +161,44 @@ def _select_checks(
     return [replace(check, limits={**limits, **check.limits}) for check in checks]
 
 
-def _run_checks(
-    checks: Sequence[SuiteCheck],
-    baselines: SuiteBaselines,
-    workers: int,
-    interrupted: Callable[[], bool],
-    observer: SuiteObserver,
-) -> tuple[CheckOutcome, ...]:
-    """Run the checks, and return their outcomes in suite order."""
-    outcomes = {}
-    observer.on_start(checks)
-    try:
-        for outcome in run_checks(checks, workers, interrupted, observer.on_progress):
-            if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and interrupted():
-                outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
-            outcome = baselines.compare(outcome)
-            outcomes[outcome.check.origin.suite, outcome.check.name] = outcome
-            if outcome.has_run:
-                observer.on_finished(outcome)
-    finally:
-        observer.on_checks_done()
-    return tuple(outcomes[check.origin.suite, check.name] for check in checks)
+@dataclass
+class _CheckRun:
+    """The execution of the selected checks."""
+
+    baselines: SuiteBaselines
+    cache: OutcomeCache
+    interrupted: Callable[[], bool]
+    observer: SuiteObserver
+    fail_fast: bool
+    is_stopping: bool = False
+
+    def run(self, checks: Sequence[SuiteCheck], workers: int) -> tuple[CheckOutcome, ...]:
+        """Run the checks, and return their outcomes in suite order."""
+        ordered = likely_failures_first(checks, self.cache.failed_last_time(checks), self.baselines.recorded_steps)
+        by_name = {}
+        self.observer.on_start(checks)
+        try:
+            for outcome in run_checks(ordered, workers, self._should_stop, self.observer.on_progress, self.cache):
+                by_name[outcome.check.origin.suite, outcome.check.name] = self._finish(outcome)
+        finally:
+            self.observer.on_checks_done()
+        outcomes = tuple(by_name[check.origin.suite, check.name] for check in checks)
+        self.cache.record_failures(outcomes)
+        return outcomes
+
+    def _should_stop(self) -> bool:
+        return self.interrupted() or self.is_stopping
+
+    def _finish(self, outcome: CheckOutcome) -> CheckOutcome:
+        if self.is_stopping:
+            return skipped_outcome(outcome.check, "skipped after the first failure")
+        if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
+            outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
+        outcome = self.baselines.compare(outcome)
+        if outcome.has_run:
+            self.observer.on_finished(outcome)
+            self.is_stopping = self.fail_fast and bool(outcome.problems)
+        return outcome
 
 
 def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
@@ -25,6 +25,8 @@ from quorate.analyses.suite.checks import (
 from quorate.analyses.suite.claim_builder import replay_claim, with_claims
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
+from quorate.analyses.suite.reuse.outcomes import OutcomeCache, is_reusable, serialize_outcome
+from quorate.analyses.suite.reuse.searches import run_or_reuse
 from quorate.analyses.suite.step_sequence import follow_sequence
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import NOTHING_CHECKED, Exit, QuorateError, UsageError
@@ -35,6 +37,8 @@ from quorate.execution.rerun_outcome import Still
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.replay import replay_saved_trace
 from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
+from quorate.host.cache import NO_RESULTS
+from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
 
 
@@ -46,7 +50,8 @@ class CheckResources:
     threads: int | None = None
     solvers: int = 1
     interrupted: Callable[[], bool] | None = None
-    on_progress: Callable[[Progress], None] | None = None
+    on_progress: Callable[[Progress | str], None] | None = None
+    cache: OutcomeCache = field(default_factory=lambda: OutcomeCache(NO_RESULTS))
 
     def search_options(self, check: SuiteCheck) -> dict[str, Any]:
         """Return the arguments of a search. The check's own limits take precedence."""
@@ -61,9 +66,7 @@ def run_check(check: SuiteCheck, resources: CheckResources | None = None) -> Che
         if isinstance(check, ReplayCheck):
             outcome = _replay_trace(check)
         else:
-            model = check.load_instance()
-            outcome = run_on_build(check, ModelBuild(model), resources or CheckResources())
-            outcome = with_claims(outcome, model)
+            outcome = _run_and_store(check, resources or CheckResources())
     except QuorateError as error:
         lines = [diagnostic.render() for diagnostic in getattr(error, "diagnostics", ())] or [error.message]
         details = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
@@ -71,25 +74,39 @@ def run_check(check: SuiteCheck, resources: CheckResources | None = None) -> Che
     return replace(outcome, seconds=time.perf_counter() - start)
 
 
+def _run_and_store(check: SuiteCheck, resources: CheckResources) -> CheckOutcome:
+    model = check.load_instance()
+    declared = find_model(check.spec)
+    entry = resources.cache.entry(check, declared)
+    outcome = run_on_build(check, ModelBuild(model, results=resources.cache.store), resources)
+    outcome = with_claims(outcome, model)
+    # An interrupt can cut short a part of a passing check, and an edit between the two loads gives two models.
+    is_interrupted = resources.interrupted is not None and resources.interrupted()
+    if entry.path is not None and is_reusable(outcome) and not is_interrupted and isinstance(model, declared):
+        entry.write(serialize_outcome(outcome))
+    return outcome
+
+
 def run_on_build(check: SuiteCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
     """Run a check on a loaded model, such as a mutant, and compare its result with the expectation."""
     match check:
         case SearchCheck():
-            return _run_search(check, build, resources)
+            return run_or_reuse(check, build, partial(_run_search, check, resources=resources), resources.interrupted)
         case ProofCheck():
             # Imported lazily because it loads z3.
             from quorate.analyses.suite.proofs import run_proof
 
-            return run_proof(check, build.model, resources.interrupted, resources.solvers)
+            return run_proof(check, build, resources.interrupted, resources.solvers, resources.on_progress)
         case SimulationCheck():
-            return _run_simulation(check, build, resources)
+            return run_or_reuse(
+                check, build, partial(_run_simulation, check, resources=resources), resources.interrupted
+            )
         case ScenarioCheck():
             return _run_scenario(check, build.model, resources)
     raise AssertionError(f"a {type(check).__name__} does not run on a model")
 
 
 def _run_search(check: SearchCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
-    build = build.with_selected_lemmas(check.properties)
     result = search(
         build,
         properties=check.properties or None,

@@ -82,7 +82,7 @@ class Property(KindPredicates):
     def _extend_model(self, model: Any, properties: list[Property]) -> None:
         """Add the variables and methods that this property needs to a new model class, which has `properties`."""
 
-    @property
+    @functools.cached_property
     def used_names(self) -> tuple[str, ...]:
         """The names of the invariants in `uses`."""
         return tuple(entry if isinstance(entry, str) else entry.name for entry in self.uses or ())

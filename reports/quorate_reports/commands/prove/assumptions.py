@@ -29,7 +29,7 @@ PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement", "i
 def write_assumptions(page: TextPage, result: ProofResult) -> None:
     """Write the scope and bounds of a proof, and the failures and properties that it does not cover."""
     lines = (*_scope_lines(result.scope), *_bound_lines(result.bounds), *_failure_lines(result))
-    for line in (*lines, *validation_lines(result), *skipped_property_lines(result.skipped)):
+    for line in (*lines, *proof_remarks(result), *skipped_property_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
 
 
@@ -42,8 +42,9 @@ def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
     return [f"Skipped, use `quorate check`: {names}"] if groups else []
 
 
-def validation_lines(result: ProofResult) -> Iterator[str]:
-    """Yield a line if the encoding of some live action was not compared with Python."""
+def proof_remarks(result: ProofResult) -> Iterator[str]:
+    """Yield the `uses` to add, and the live actions whose encoding was not compared with Python."""
+    yield from map(str, result.incomplete_uses)
     if result.uncompared:
         yield f"Validation found no step to compare with Python for {join_names(result.uncompared)}"
 

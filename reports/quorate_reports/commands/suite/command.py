@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
@@ -25,6 +25,7 @@ from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
 from quorate_reports.commands.suite.progress import SuiteProgress
 from quorate_reports.commands.suite.report import SuiteReport, format_junit, format_markdown, report_to_data
 from quorate_reports.commands.suite.text import SuiteTextWriter
+from quorate_reports.formats.github import suspend_workflow_commands
 from quorate_reports.text.console import TextPage
 
 SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
@@ -44,6 +45,8 @@ class TestOptions:
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
     update: bool = option("--update", "Record a verified run in the baseline, quorate.lock.", default=False)
+    fail_fast: bool = option("-x --fail-fast", "Stop at the first unexpected result.", default=False, rerun=False)
+    fresh: bool = option("--fresh", "Reuse no result of an earlier run.", default=False, rerun=False)
     all: bool = option("--all", 'Also run the checks with size = "big".', default=False)
     only: tuple[str, ...] = option(
         "--only", "Run only checks whose name matches, as in 'raft*'; repeatable.", default=(), metavar="PATTERN"
@@ -67,18 +70,22 @@ def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Cal
     """Run `quorate test` and return its exit code. The report goes to `page`; progress and errors go to `errors`."""
     text = SuiteTextWriter(page, errors, options.folder or Path(DEFAULT_OUT_FOLDER), options.verbose)
     text.remove_old_report()
-    with closing(SuiteProgress(errors, verbose=options.verbose)) as progress:
+    failures = text if options.format in ("text", "github") else None
+    progress = SuiteProgress(errors, verbose=options.verbose, quiet=options.quiet, failures=failures)
+    with closing(progress), suspend_workflow_commands(page) if options.format == "github" else nullcontext():
         result = run_suite(
             options.suites,
             only=options.only,
             big=options.all,
             update=options.update,
+            fail_fast=options.fail_fast,
+            fresh=options.fresh,
             workers=parse_count(options.workers, "--workers") if options.workers else None,
             max_time=parse_seconds(options.max_time, "--max-time") if options.max_time else None,
             # These formats list the counts instead.
             explain_changes=options.format not in ("json", "junit"),
             interrupted=interrupted,
-            observer=None if options.quiet else progress,
+            observer=progress,
         )
     _write_report(SuiteReport(result, shell_command("test", replace(options, update=False))), options.format, text)
     for update in result.updates:

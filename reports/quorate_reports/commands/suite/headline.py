@@ -40,7 +40,7 @@ def _is_weaker(result: SuiteResult) -> bool:
 
 
 def _reason(result: SuiteResult) -> str:
-    failures = [outcome for outcome in result.outcomes if outcome.problems]
+    failures = [outcome for outcome in result.outcomes if outcome.problems and not outcome.is_skipped]
     match result.answer:
         case SuiteAnswer.BROKEN:
             return _describe_violations([outcome for outcome in failures if outcome.is_unexpected_violation])

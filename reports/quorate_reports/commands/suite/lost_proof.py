@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
@@ -20,7 +22,9 @@ def explain_lost_proof(outcome: CheckOutcome) -> list[str]:
     assert isinstance(result.verdict, Inconclusive)
     unproved = [item.name for item in result.properties if not isinstance(item.verdict, Proved)]
     lines = [f"not proved: {join_names(unproved)}" if unproved else result.verdict.reason]
-    lines += [f"no proof for any size: {diagnostic.message}" for diagnostic in result.refused[:1]]
+    for diagnostic in result.refused[:1]:
+        place = "" if diagnostic.span is None else f" ({Path(diagnostic.span.path).name}:{diagnostic.span.line})"
+        lines.append(f"no proof for any size: {diagnostic.message}{place}")
     if result.complete_search is not None:
         lines.append(describe_complete_search(result.complete_search))
     if result.diagnosis.error is not None:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import sys
+import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 
 from rich.console import Console
 from rich.live import Live
@@ -15,9 +18,11 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
+from quorate.data.obligations import ProofNotice
 from quorate.data.results import Progress
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.commands.suite.table import outcome_mark, outcome_style
+from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.text.console import DIM, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration, format_rate
@@ -25,34 +30,56 @@ from quorate_reports.text.wording import format_duration, format_rate
 MAX_FAILED_ROWS = 8
 MAX_PASSED_ROWS = 4
 REFRESHES_PER_SECOND = 5
-MAX_SILENT_SECONDS = 30.0
+MAX_SILENT_SECONDS = 10.0
 
 
 class SuiteProgress(SuiteObserver):
-    """The progress of a run on `page`: the table of checks, and then the status of the hunt."""
+    """The progress of a run on `page`, unless it is `quiet`: the table of checks, and then the status of the hunt.
 
-    table: SuiteProgressTable
+    `failures` gets each unexpected result as soon as it is known.
+    """
 
-    def __init__(self, page: TextPage, *, verbose: bool) -> None:
+    def __init__(
+        self, page: TextPage, *, verbose: bool, quiet: bool = False, failures: SuiteTextWriter | None = None
+    ) -> None:
         self.page = page
         self.verbose = verbose
+        self.quiet = quiet
+        self.failures = failures
+        self.table: SuiteProgressTable | None = None
         self.status: StatusLine | None = None
+        self._owner = os.getpid(), threading.get_ident()
 
     def on_start(self, checks: Sequence[SuiteCheck]) -> None:
-        self.table = SuiteProgressTable(self.page, len(checks), verbose=self.verbose)
+        if self.failures is not None:
+            self.failures.reserve_folders(checks)
+        if not self.quiet:
+            self.table = SuiteProgressTable(self.page, len(checks), verbose=self.verbose)
 
-    def on_progress(self, name: str, progress: Progress | None) -> None:
-        self.table.on_progress(name, progress)
+    def on_progress(self, name: str, progress: Progress | str | None) -> None:
+        if self.table is not None:
+            self.table.on_progress(name, progress)
+
+    def on_tick(self) -> None:
+        if self.table is not None and self.table.is_due and self._owner == (os.getpid(), threading.get_ident()):
+            self.close()
+            self.table.write_activity()
 
     def on_finished(self, outcome: CheckOutcome) -> None:
-        self.table.on_finished(outcome)
+        if self.table is not None:
+            self.table.on_finished(outcome, is_reported=self.failures is not None)
+        if self.failures is not None and outcome.problems:
+            with nullcontext() if self.table is None else self.table.paused():
+                self.failures.write_failure(outcome)
 
     def on_checks_done(self) -> None:
-        self.table.clear()
+        if self.table is not None:
+            self.table.clear()
 
     def on_hunt(self, activity: str) -> None:
-        self.status = self.status or StatusLine(sys.stderr, width=self.page.width)
-        self.status.show(f"hunting for a bug: {activity}")
+        if not self.quiet:
+            self.status = self.status or StatusLine(sys.stderr, width=self.page.width)
+            self.status.show(f"hunting for a bug: {activity}")
 
     def close(self) -> None:
         if self.status is not None:
@@ -62,8 +89,8 @@ class SuiteProgress(SuiteObserver):
 class SuiteProgressTable:
     """A live display of the running checks and of the most recent failures and passes.
 
-    Call `clear` before writing other output. `clock` returns seconds. Without a terminal, and unless `verbose`, a
-    passing check is printed only to end a long silence.
+    Call `clear` before writing other output. `clock` returns seconds. Without a terminal, and unless `verbose`,
+    passing checks are not listed.
     """
 
     def __init__(
@@ -73,10 +100,14 @@ class SuiteProgressTable:
         self.verbose = verbose
         self.start_time = clock()
         self.last_line_time = self.start_time
-        self.running: dict[str, tuple[float, Progress | None]] = {}
+        self.running: dict[str, tuple[float, Progress | str | None]] = {}
         self.passed: list[CheckOutcome] = []
         self.failed: list[CheckOutcome] = []
         self.live: Live | None = None
+        self._start_live()
+
+    def _start_live(self) -> None:
+        page = self.page
         console = Console(file=page.stream, width=page.width, highlight=False, markup=False, emoji=False)  # type: ignore[arg-type]
         # With FORCE_COLOR set, Rich would treat a log file as a terminal.
         if page.stream.isatty() and not console.is_dumb_terminal:
@@ -90,17 +121,42 @@ class SuiteProgressTable:
             )
             self.live.start()
 
-    def on_progress(self, name: str, progress: Progress | None) -> None:
+    def on_progress(self, name: str, progress: Progress | str | None) -> None:
         """Record a check's progress, which is None when the check has just started."""
         start, _ = self.running.get(name, (self.clock(), None))
         self.running[name] = (start, progress)
+        if isinstance(progress, ProofNotice):
+            with self.paused():
+                self.page.line(printable(f"{name}: {progress}"), wraps=False)
 
-    def on_finished(self, outcome: CheckOutcome) -> None:
-        """Record a check's outcome, and print it if there is no live display."""
+    @property
+    def is_due(self) -> bool:
+        """True if nothing has been shown for a long time."""
+        return self.live is None and self.clock() - self.last_line_time > MAX_SILENT_SECONDS
+
+    def write_activity(self) -> None:
+        self.last_line_time = self.clock()
+        running = [
+            f"{name} ({status})" if isinstance(status, str) else name for name, (_, status) in self.running.items()
+        ]
+        activity = f"running {', '.join(running)}" if running else "analyzing the results"
+        self.page.line(printable(f"{self._heading()}: {activity}"), wraps=False)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Hide the live display while other output is written."""
+        was_live = self.live is not None
+        self.clear()
+        yield
+        self.last_line_time = self.clock()
+        if was_live:
+            self._start_live()
+
+    def on_finished(self, outcome: CheckOutcome, *, is_reported: bool = False) -> None:
+        """Record a check's outcome. Without a live display, print a failure unless it `is_reported` elsewhere."""
         self.running.pop(outcome.check.label, None)
         (self.failed if outcome.problems else self.passed).append(outcome)
-        is_due = self.clock() - self.last_line_time > MAX_SILENT_SECONDS
-        if self.live is None and (self.verbose or outcome.problems or is_due):
+        if self.live is None and (self.verbose or (outcome.problems and not is_reported)):
             self.last_line_time = self.clock()
             summary = (
                 f"{outcome_mark(outcome)} {outcome.check.label} ({outcome.label}, {format_duration(outcome.seconds)})"
@@ -110,6 +166,8 @@ class SuiteProgressTable:
     def clear(self) -> None:
         if self.live is not None:
             self.live.stop()
+            self.live = None
+            self.last_line_time = self.clock()
 
     def _heading(self) -> str:
         failures = f", {len(self.failed)} not as expected" if self.failed else ""
@@ -147,7 +205,10 @@ class SuiteProgressTable:
         )
 
     @staticmethod
-    def _add_running_row(table: Table, name: str, seconds: float, progress: Progress | None) -> None:
+    def _add_running_row(table: Table, name: str, seconds: float, progress: Progress | str | None) -> None:
+        if isinstance(progress, str):
+            name = f"{name}: {progress}"
+            progress = None
         table.add_row(
             Text("·", DIM),
             format_duration(seconds),

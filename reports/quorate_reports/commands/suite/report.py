@@ -9,6 +9,7 @@ from typing import Any
 from xml.sax.saxutils import escape, quoteattr
 
 from quorate.analyses.suite.baseline import COUNT_FIELDS
+from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.claims import ASSERTION, SuiteClaim
 from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.result import SuiteResult
@@ -18,6 +19,7 @@ from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
+from quorate_reports.commands.prove.assumptions import proof_remarks
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
@@ -59,6 +61,7 @@ class SuiteReport:
     def notes(self) -> list[str]:
         result = self.result
         notes = list(result.notes)
+        notes += dict.fromkeys(line for item in self.outcomes if item.proof for line in proof_remarks(item.proof))
         accepted = [loss for update in result.updates for loss in update.accepted]
         notes += [f"accepted: {line}" for line in describe_losses(accepted)]
         if result.left_out:
@@ -142,6 +145,7 @@ def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
         "property": violated,
         "exit_code": int(outcome_exit_code(outcome)),
         "seconds": outcome.seconds,
+        "reused": outcome.is_reused,
         "states": None if counts is None else {name: getattr(counts, name) for name in COUNT_FIELDS},
         "walks": None if walks is None else {"seed": walks.seed, "count": walks.count, "longest": walks.longest},
         "digest": None if counts is None else counts.digest or None,
@@ -243,8 +247,11 @@ def count_checks(report: SuiteReport) -> str:
         parts.append(f"{changed} different from the baseline")
     if sampled := sum(outcome.is_sampled for outcome in finished):
         parts.append(f"{sampled} only sampled")
-    if skipped := sum(outcome.is_skipped for outcome in report.outcomes):
-        parts.append(f"{pluralize(skipped, 'proof')} skipped")
+    if reused := sum(outcome.is_reused for outcome in finished):
+        parts.append(f"{reused} reused")
+    if skipped := [outcome.check for outcome in report.outcomes if outcome.is_skipped]:
+        noun = "proof" if all(isinstance(check, ProofCheck) for check in skipped) else "check"
+        parts.append(f"{pluralize(len(skipped), noun)} skipped")
     if report.result.stale:
         parts.append(f"{pluralize(len(report.result.stale), 'stale check')} in the baseline")
     if report.result.left_out:

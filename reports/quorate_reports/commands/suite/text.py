@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import itertools
+import os
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -34,7 +36,7 @@ MAX_DIFFERENCES = 8
 
 @dataclass(frozen=True)
 class SuiteTextWriter:
-    """A writer of suite results: changes of behavior, unexpected results, and then the answer with its summary.
+    """A writer of suite results: unexpected results, changes of behavior, and then the answer with its summary.
 
     Files are saved below `folder`, unless it is None. `verbose` adds the tables of all checks, and the counts that
     differ from the baseline.
@@ -45,16 +47,23 @@ class SuiteTextWriter:
     folder: Path | None
     verbose: bool
     _folder_owners: dict[str, SuiteCheck] = field(default_factory=dict)
+    _written: list[CheckOutcome] = field(default_factory=list)
+    _shown_files: list[Path] = field(default_factory=list)
 
     def write(self, report: SuiteReport) -> None:
         """Write the report, and save its counterexamples and its HTML version."""
         page = self.page
-        # Save these before any unexpected violation, because `quorate show` opens the newest trace.
+        for outcome in report.failures:
+            self.write_failure(outcome)
+        if self._written:
+            page.blank()
         violations = self._save_expected_traces(report.outcomes)
+        for path in self._shown_files:
+            # `quorate show` opens the newest trace.
+            with suppress(OSError):
+                os.utime(path)
         for change in report.result.changes:
             self._write_change(change)
-        for outcome in report.failures:
-            self._write_failure(outcome, with_trace=any(outcome is other for other in report.featured_failures))
         if self.verbose:
             self._write_tables(report, violations)
         for line in report.losses:
@@ -90,7 +99,35 @@ class SuiteTextWriter:
                 write_violations(self.page, heading, rows)
                 self.page.blank()
 
-    def _write_failure(self, outcome: CheckOutcome, *, with_trace: bool) -> None:
+    def write_failure(self, outcome: CheckOutcome) -> None:
+        """Write an unexpected result once. After the first counterexample, or the same error, it gets only a line."""
+        if any(outcome.check == other.check for other in self._written):
+            return
+        has_trace = any(other.is_unexpected_violation and other.counterexample for other in self._written)
+        is_repeated = any(other.error == outcome.error for other in self._written)
+        is_brief = is_repeated if outcome.error else has_trace and not outcome.is_lost_proof
+        if is_brief and not self.verbose:
+            self._write_failure_line(outcome)
+        else:
+            if self._written:
+                self.page.blank()
+            self._write_failure_block(outcome, with_trace=not has_trace)
+        self._written.append(outcome)
+        self.page.stream.flush()
+
+    def _write_failure_line(self, outcome: CheckOutcome) -> None:
+        saved = "".join(f"; saved {path}" for path in self._save_counterexample(outcome)[:1])
+        self.page.line(
+            ("✗ ", BAD), printable(f"{outcome.check.label}: {'; '.join(outcome.problems)}{saved}"), wraps=False
+        )
+
+    def _save_counterexample(self, outcome: CheckOutcome) -> tuple[Path, ...]:
+        check = outcome.check
+        if outcome.counterexample is None or isinstance(check, ReplayCheck):
+            return ()
+        return self._save_trace(check, outcome.counterexample, self._folder_name(check), with_graph=True)
+
+    def _write_failure_block(self, outcome: CheckOutcome, *, with_trace: bool) -> None:
         page = self.page
         check = outcome.check
         trace = outcome.counterexample
@@ -111,10 +148,12 @@ class SuiteTextWriter:
         if outcome.check_to_add is not None:
             page.line("The suite misses this bug. Add this check:", indent=4)
             page.verbatim("\n".join(map(printable, outcome.check_to_add.splitlines())), indent=8)
-        if trace is not None and not isinstance(check, ReplayCheck):
-            paths = self._save_trace(check, trace, self._folder_name(check), with_graph=True)
-            for path in (path for path in paths if path.suffix != ".dot"):
-                page.verbatim(f"saved {path}", indent=4)
+        page.stream.flush()
+        paths = self._save_counterexample(outcome)
+        if with_trace:
+            self._shown_files[:] = paths
+        for path in (path for path in paths if path.suffix != ".dot"):
+            page.verbatim(f"saved {path}", indent=4)
         for cause in obligation_traces(outcome):
             paths = self._save_trace(
                 check,
@@ -125,7 +164,6 @@ class SuiteTextWriter:
             for path in (path for path in paths if path.suffix == ".svg"):
                 page.verbatim(f"saved {path}", indent=4)
         page.line(("reproduce: ", DIM), check.command, indent=4, wraps=False)
-        page.blank()
 
     def _write_change(self, change: BehaviorChange) -> None:
         page = self.page
@@ -175,11 +213,16 @@ class SuiteTextWriter:
             violations.append(SavedViolation(label, trace, diagram, check.is_known_violation))
         return violations
 
+    def reserve_folders(self, checks: Sequence[SuiteCheck]) -> None:
+        """Name the checks' folders in suite order, so that the names do not depend on which check fails first."""
+        for check in checks:
+            self._folder_name(check)
+
     def _folder_name(self, check: SuiteCheck) -> str:
         """Return a folder name that no other check has, even on a file system that ignores case."""
         stem = sanitize_file_name(check.label)
         names = (stem if number == 1 else f"{stem}-{number}" for number in itertools.count(1))
-        return next(name for name in names if self._folder_owners.setdefault(name.casefold(), check) is check)
+        return next(name for name in names if self._folder_owners.setdefault(name.casefold(), check) == check)
 
     def remove_old_report(self) -> None:
         """Delete the report of an earlier run, which must not outlive this one, however it ends."""

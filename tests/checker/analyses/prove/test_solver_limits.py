@@ -2,12 +2,13 @@
 
 import pytest
 
-from quorate import Model, Node, Set, action, invariant, prove, require
+from quorate import Bool, Model, Node, Set, action, invariant, prove, require
 from quorate.analyses.prove.defaults import lemma_seconds
 from quorate.analyses.prove.parameterized import query_solver
 from quorate.analyses.prove.parameterized.validation.samples import InstanceSampler
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
+from quorate.data.obligations import ProofNotice
 from quorate.data.reasons.unproved import StepLimitReached
 
 
@@ -45,3 +46,47 @@ def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
     result = prove(Lock, unbounded=["Client"])
     assert result.uncompared == ("acquire",)
     assert "no step to compare with Python for acquire" in str(result)
+
+
+@invariant(uses=[])
+def z_is_off(m):
+    return not m.z
+
+
+@invariant(uses=[z_is_off])
+def y_is_off(m):
+    return not m.y
+
+
+@invariant(uses=[y_is_off])
+def x_is_off(m):
+    return not m.x
+
+
+class Relay(Lock):
+    x = Bool(init=False)
+    y = Bool(init=False)
+    z = Bool(init=False)
+    properties = [x_is_off]
+    lemmas = [y_is_off, z_is_off]
+
+    @action
+    def relay(self):
+        self.x = self.y or self.z
+        self.y = self.z
+
+
+class StuckRelay(Relay):
+    def relay(self):
+        self.z = True
+        super().relay()
+
+
+@pytest.mark.slow
+def test_the_uses_of_uses_are_tried_before_all_lemmas_and_a_failure_is_named_at_once():
+    messages = []
+    result = prove(Relay, unbounded=["Client"], on_progress=messages.append).assert_proved()
+    assert [str(hint).partition("write ")[2] for hint in result.incomplete_uses] == ['uses=["y_is_off", "z_is_off"]']
+    assert not any(isinstance(message, ProofNotice) for message in messages)
+    prove(StuckRelay, unbounded=["Client"], on_progress=messages.append)
+    assert next(text for text in messages if isinstance(text, ProofNotice)).startswith("x_is_off after relay")

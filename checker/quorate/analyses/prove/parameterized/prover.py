@@ -6,7 +6,7 @@ The method is incomplete: a failed proof shows neither that a property is violat
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
@@ -17,19 +17,27 @@ import z3
 from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
 from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
+from quorate.analyses.prove.parameterized.known_answers import proof_digests, reusing_answers
 from quorate.analyses.prove.parameterized.late_capacity import may_overflow_despite_late
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
-from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver, UnsupportedTransaction
+from quorate.analyses.prove.parameterized.query_solver import (
+    MANY_HYPOTHESES,
+    MAX_SECONDS,
+    ParameterizedSolver,
+    UnsupportedTransaction,
+)
 from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
-from quorate.analyses.prove.parameterized.validation.validate import uncompared_actions, validate_encoding
+from quorate.analyses.prove.parameterized.validation.incremental import validate_changes
+from quorate.analyses.prove.parameterized.validation.validate import uncompared_actions
 from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
 from quorate.analyses.prove.workers import open_solver_pool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, LoadError
+from quorate.data.obligations import IncompleteUses, ProofNotice
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.parameterized import LemmaNotEncodable, ProofGap
-from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInductive
+from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInductive, StepLimitReached
 from quorate.data.results import PropertyResult
 from quorate.language.properties.base import Property
 from quorate.smt.values import CannotEncode
@@ -54,6 +62,7 @@ class ParameterizedResult:
     gaps: tuple[ProofGap, ...] = ()
     assumptions: ProofAssumptions = field(default_factory=ProofAssumptions)
     failed: FailedProof | None = field(default=None, compare=False, repr=False)
+    incomplete_uses: tuple[IncompleteUses, ...] = ()
 
     @property
     def unsupported_transactions(self) -> list[Diagnostic]:
@@ -76,6 +85,7 @@ class ParameterizedProver(Prover):
     ) -> None:
         super().__init__(build, solver.properties, query_time, stopped, report)
         self._workers = workers
+        self._has_failed_with_all = False
 
     def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         """Answer queries in batches. Skip a goal's remaining queries once one of its steps is unproved."""
@@ -89,8 +99,36 @@ class ParameterizedProver(Prover):
                 if query.kind == "step" and answer.status != "yes":
                     failed_goals.add(query.goal)
                 yield query, answer
-            yield from ((query, SKIPPED_ANSWER) for query in waiting if query.goal in failed_goals)
-            waiting = [query for query in waiting if query.goal not in failed_goals]
+            if failed_goals:
+                yield from ((query, SKIPPED_ANSWER) for query in waiting if query.goal in failed_goals)
+                waiting = [query for query in waiting if query.goal not in failed_goals]
+
+    def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
+        """Retry steps with the `uses` of their `uses`, and only then with all lemmas, which often swamp z3."""
+        for query in queries:
+            exact = self.restrict_to_uses(query)
+            indirect = set[int]().union(*(self.uses[number] for number in exact.hypotheses)) - set(exact.hypotheses)
+            spare = tuple(number for number in query.hypotheses if number in indirect)
+            answer = QueryAnswer("unknown", 0.0, why=StepLimitReached())
+            if spare:
+                [(_, answer)] = pool.answers([dataclasses.replace(exact, spare=spare)], self.stopped)
+            # Once a large proof is lost, the diagnosis explains its other steps sooner.
+            is_lost = self._has_failed_with_all and len(query.hypotheses) > MANY_HYPOTHESES
+            if answer.status != "yes" and not is_lost:
+                if not self.stopped():
+                    self.log(ProofNotice(f"{self.describe(query)} is not proved from its `uses`; trying all lemmas"))
+                [(_, answer)] = pool.answers([query], self.stopped)
+                self._has_failed_with_all |= answer.status != "yes"
+            yield query, answer
+
+    def incomplete_uses(self) -> Iterator[IncompleteUses]:
+        """Yield the proved properties whose `uses` did not suffice."""
+        for goal in sorted(self.proved_properties()):
+            prop = self.properties[goal]
+            needed = {number for action in self.actions for number in self._inductive_step_answer(goal, action).core}
+            missing = sorted(needed - self.uses[goal] - {goal})
+            if prop.uses is not None and missing:
+                yield IncompleteUses(prop.name, prop.used_names, tuple(self.properties[n].name for n in missing))
 
     def _has_lost_used_lemma(self, query: Query) -> bool:
         """Return True for a step whose goal lists a lemma in `uses` that has failed."""
@@ -207,7 +245,11 @@ def _attempt_proof(
         return ParameterizedResult(names, unsupported=unsupported)
     solver = encoded.supported_solver
     prover = ParameterizedProver(solver.build, solver, query_time, stopped, report, workers=workers)
-    with open_solver_pool(lambda: encoded.supported_solver, workers) as pool:
+    digests = proof_digests(solver, build.results)
+    with (
+        open_solver_pool(lambda: encoded.supported_solver, workers) as processes,
+        reusing_answers(processes, solver, digests, build.results) as pool,
+    ):
         prover.run(pool, targets, 1)
         proven = [number for number in targets if number in prover.proved_properties()]
         dead = prover.find_dead_actions(pool) if proven else []
@@ -224,7 +266,7 @@ def _attempt_proof(
         no_failure = _prove_capacities(build, solver, prover, no_failure)
         scope = derive_scope(build.model, solver.theory.params, claimed)
         assumptions = _collect_assumptions(solver, names, proven, no_failure, scope)
-        counts = validate_encoding(solver, build.model, sorted(prover.proved_properties()), assumptions=assumptions)
+        counts = validate_changes(solver, build, sorted(prover.proved_properties()), assumptions, digests)
         assumptions = dataclasses.replace(assumptions, uncompared=uncompared_actions(solver, counts, dead))
     dead_actions = tuple(prover.action_names[action] for action in dead)
     explainer = ProofExplainer(prover, ())
@@ -233,7 +275,8 @@ def _attempt_proof(
     used |= no_failure.lemmas
     used_lemmas = [goal for goal in prover.indices if supported[goal].name in used and goal not in proven]
     lemma_results = assumptions.annotate_all(prover.result(goal, explainer) for goal in used_lemmas)
-    return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions, failed)
+    result = ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions, failed)
+    return dataclasses.replace(result, incomplete_uses=tuple(prover.incomplete_uses()))
 
 
 def _prove_capacities(

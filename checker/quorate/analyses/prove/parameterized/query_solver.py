@@ -53,6 +53,7 @@ NO_FAILURE_BUDGET = 0.03
 """The fraction of the resource limit for proving that an action cannot fail."""
 MANY_HYPOTHESES = 20
 """With more hypotheses, z3 exhausts that budget on the irrelevant ones."""
+MAX_SPARE_TRIES = 12
 GROUP_SIZES = (4, 8, 16)
 """The numbers of most relevant hypotheses to try together if no single one rules out a failure."""
 RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
@@ -86,6 +87,7 @@ class ParameterizedSolver:
         """A cap on the seconds that are converted to a resource limit, in place of one that follows the query time."""
         self.rlimit_used = 0
         """The z3 resource count of all queries so far."""
+        self._read_sets: dict[Property, set[int]] = {}
         self._steps: dict[int, ParameterizedStep] = {}
         self._hypotheses: dict[int, BoolTerm] = {}
         self._trigger_cache: dict[int, tuple[Any, Any]] = {}
@@ -204,12 +206,14 @@ class ParameterizedSolver:
         if not is_step_invariant:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":
-                return implied
+                return dataclasses.replace(implied, is_implication=True)
         transition = self.transition(query.action)
         preserved = self._property_after(query.goal, transition)
         if query.goal in assumed and to_z3_bool(preserved).eq(to_z3_bool(assumed[query.goal])):
             return QueryAnswer("yes", time.perf_counter() - start, core=(query.goal,))
         violated = not_(preserved)
+        if query.spare:
+            return self._refute_with_spare([transition.enabled, violated], assumed, query, start)
         has_full_budget = self._nominal_seconds(query) >= MAX_SECONDS
         for budget, strategy in itertools.product(ROUND_BUDGETS if has_full_budget else (1.0,), query.strategies):
             attempt = dataclasses.replace(query, strategies=(strategy,))
@@ -217,6 +221,19 @@ class ParameterizedSolver:
             if answer.status == "yes":
                 break
         return self._retry_with_counts(answer, [transition.enabled, violated], assumed, query, start)
+
+    def _refute_with_spare(
+        self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float
+    ) -> QueryAnswer:
+        """Try the spare hypotheses briefly: those that share the most symbols with `claims` alone, and then all."""
+        spare = {number: self.hypothesis(number) for number in query.spare}
+        names = self.theory.model_symbols(claims)
+        ranked = sorted(spare, key=lambda number: -len(names & self.theory.model_symbols([spare[number]])))
+        for number in ranked[:MAX_SPARE_TRIES]:
+            answer = self._refute(claims, {**assumed, number: spare[number]}, query, start, quick=True, share=0.5)
+            if answer.status == "yes":
+                return answer
+        return self._refute(claims, {**assumed, **spare}, query, start, share=ROUND_BUDGETS[0])
 
     def _retry_with_counts(
         self,
@@ -239,9 +256,15 @@ class ParameterizedSolver:
         before the step."""
         if self.properties[goal].is_step_invariant:
             return self.encode_property(goal, step.after, self.before)
-        if all(step.after[index] is self.before[index] for index in read_set(self.system.properties[goal].condition)):
+        if all(step.after[index] is self.before[index] for index in self._read_set(goal)):
             return self.hypothesis(goal)
         return self.encode_property(goal, step.after)
+
+    def _read_set(self, goal: int) -> set[int]:
+        prop = self.properties[goal]
+        if prop not in self._read_sets:
+            self._read_sets[prop] = read_set(self.system.properties[goal].condition)
+        return self._read_sets[prop]
 
     def _refute_with_retries(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float

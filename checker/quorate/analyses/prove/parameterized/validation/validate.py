@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any, NoReturn
 
@@ -68,13 +68,16 @@ def validate_encoding(
     assumptions: ProofAssumptions | None = None,
     seed: int = 0,
     budget: int = WORK_BUDGET,
+    compared: Collection[str] = (),
 ) -> Counter[str]:
     """Test the encoding of `model` and of the properties indexed by `goals`. Raises InternalError on a mismatch.
 
     The `assumptions` that a proof reports, if given, must account for every sampled instance that does not load or
     whose `@init` fails. Returns the number of comparisons for each subject, such as "action send" or "axioms".
+    The subjects that are already `compared` count once, and are left out.
     """
     validator = EncodingValidator(solver, goals, BiasedRandom(seed), budget, assumptions)
+    validator.leave_out(compared)
     free, rounds = list(solver.theory.params.symbols), 0
     for size in itertools.chain.from_iterable(itertools.repeat(ROUND_SIZES, max(1, budget // WORK_BUDGET))):
         if rounds >= REQUIRED_ROUNDS and validator.structure.work > budget:
@@ -104,7 +107,7 @@ def _uncovered_actions(solver: ParameterizedSolver, counts: Counter[str]) -> lis
     return [
         index
         for index, action in enumerate(solver.system.actions)
-        if not counts[_action_label(action)] and solver.transition(index).enabled is not False
+        if not counts[action_label(action)] and solver.transition(index).enabled is not False
     ]
 
 
@@ -131,6 +134,14 @@ class EncodingValidator:
         self._cache: dict[Any, Any] = {}
         self._invariants = [goal for goal in goals if solver.properties[goal].kind == "invariant"]
         self._next_invariant = itertools.cycle(self._invariants)
+        self._actions = dict(enumerate(solver.system.actions))
+
+    def leave_out(self, compared: Collection[str]) -> None:
+        self.counts.update(compared)
+        self._actions = {
+            index: action for index, action in self._actions.items() if not self.counts[action_label(action)]
+        }
+        self._invariants = self._uncovered_invariants()
 
     def run_large_rounds(self, model: Model, random: BoundaryRandom) -> None:
         """Run a round just beyond each constant of the model, while the budget for large instances lasts."""
@@ -167,7 +178,7 @@ class EncodingValidator:
         self.structure.set_instance(model, self._types())
         for start in samples.initial_steps[:4]:
             self._check_initial_step(start)
-        for index, action in enumerate(self.solver.system.actions):
+        for index, action in self._actions.items():
             if (sample := samples.sample_step(action, STEP_ATTEMPTS)) is not None:
                 self._check_step(index, *sample)
             if id(action) in samples.failing_steps:
@@ -259,7 +270,7 @@ class EncodingValidator:
         action = self.solver.system.actions[index]
         self._load_state(state)
         self._assign_arguments(action, index, step)
-        with self._count_comparison(_action_label(action)):
+        with self._count_comparison(action_label(action)):
             if (difference := self._compare_step(self.solver.transition(index), state, step)) is not None:
                 self._raise_mismatch(f"the step {step.action}{dict(step.arguments)} {difference}", state)
             # Encoding a property after a step is costly, so the invariants are checked round-robin, one per step.
@@ -385,7 +396,7 @@ class EncodingValidator:
         return all(self.structure.evaluate(axiom.args[0], env) for env in instances)
 
 
-def _action_label(action: ir.ActionIR) -> str:
+def action_label(action: ir.ActionIR) -> str:
     message = "" if action.receives is None else f" of {action.choices[0].domain.type.name} from {action.receives}"
     return f"action {action.name}{message}"
 

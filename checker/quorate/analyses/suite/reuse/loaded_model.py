@@ -1,0 +1,235 @@
+"""A digest of everything that a loaded model class can reach: its code, its source, and the values of its constants.
+
+It is computed from live objects, so it covers constants that came from files or the environment. An object whose
+behavior its data may not determine, such as the module `os`, makes the model undescribable.
+"""
+
+from __future__ import annotations
+
+import ast
+import dis
+import enum
+import functools
+import linecache
+import sys
+import tokenize
+from collections.abc import Iterator
+from fractions import Fraction
+from types import (
+    BuiltinFunctionType,
+    CodeType,
+    FunctionType,
+    MappingProxyType,
+    MethodDescriptorType,
+    MethodType,
+    ModuleType,
+    WrapperDescriptorType,
+)
+from typing import Any
+
+from quorate.data.errors import Span
+from quorate.host.digest import digest
+from quorate.host.question import UndescribableError
+from quorate.language.loading.importer import SOURCES_KEY, is_user_file
+
+PURE_PACKAGES = {
+    *("quorate", "builtins", "__future__", "abc", "ast", "collections", "enum", "fractions"),
+    *("functools", "itertools", "math", "operator", "_operator", "typing"),
+}
+"""The packages whose modules, classes and functions are identified by name."""
+IMPURE_BUILTINS = {"open", "input", "eval", "exec", "globals", "vars", "hash", "id", "__import__"}
+LITERAL_TYPES = {type(None), type(...), bool, float, str, bytes, range, Fraction}
+IGNORED_ATTRIBUTES = {
+    *("__dict__", "__weakref__", "__annotations__", "__annotate_func__", "__annotations_cache__", "__firstlineno__"),
+    *("__builtins__", "__spec__", "__loader__", "__path__", "__slotnames__", "_abc_impl", "_class_with_history"),
+    SOURCES_KEY,
+}
+"""Python's bookkeeping, and what is derived from the other attributes on first use."""
+
+
+def loaded_model_digest(model: type) -> str:
+    """Return a digest that only comments and blank lines leave unchanged. Raises UndescribableError."""
+    return digest("\n".join(_ObjectGraph(model).lines()))
+
+
+class _ObjectGraph:
+    """A breadth-first description of objects, which refer to each other by their order of discovery."""
+
+    def __init__(self, root: object) -> None:
+        self._objects: list[Any] = [root]
+        self._numbers = {id(root): 0}
+        self._files: set[str] = set()
+
+    def lines(self) -> Iterator[str]:
+        for value in self._objects:  # the list grows
+            yield self._refer((type(value), *self._parts(value)))
+        for path in sorted(self._files):
+            yield from (path, _without_comments(tuple(linecache.getlines(path))))
+
+    def _refer(self, value: Any) -> str:
+        kind = type(value)
+        if kind in LITERAL_TYPES:
+            return ascii(value)
+        if kind is int:
+            return hex(value)
+        if kind is tuple:
+            return f"({','.join(map(self._refer, value))})"
+        if kind is frozenset:
+            return f"set{self._refer(tuple(sorted(value, key=repr)))}"
+        if kind is Span:
+            return "span"
+        if (name := _library_name(value)) is not None:
+            return name
+        if id(value) not in self._numbers:
+            self._numbers[id(value)] = len(self._objects)
+            self._objects.append(value)
+        return f"#{self._numbers[id(value)]}"
+
+    def _parts(self, value: Any) -> tuple[Any, ...]:
+        match value:
+            case FunctionType():
+                return self._function_parts(value)
+            case CodeType():
+                shape = value.co_argcount, value.co_posonlyargcount, value.co_kwonlyargcount, value.co_flags
+                return value.co_code, value.co_consts, value.co_names, value.co_varnames, value.co_freevars, shape
+            case type():
+                self._files.add(getattr(sys.modules.get(value.__module__), "__file__", None) or "")
+                return value.__qualname__, value.__bases__, _attributes(value)
+            case enum.Enum():
+                return value.name, value.value, _attributes(value)
+            case staticmethod() | classmethod():
+                return (value.__func__,)
+            case property():
+                return (value.fget,)
+            case MethodType():
+                return value.__self__, value.__func__
+            case functools.partial():
+                return value.func, value.args, value.keywords
+            case ast.AST():
+                return (ast.dump(value),)
+        return _data_parts(value)
+
+    def _function_parts(self, function: FunctionType) -> tuple[Any, ...]:
+        try:
+            cells = tuple(cell.cell_contents for cell in function.__closure__ or ())
+        except ValueError:
+            raise UndescribableError(f"{function.__name__} has an unassigned variable") from None
+        own = (
+            function.__name__,
+            function.__code__,
+            function.__defaults__,
+            function.__kwdefaults__,
+            _attributes(function),
+        )
+        scope = function.__globals__
+        module = sys.modules.get(scope.get("__name__", ""))
+        if module is not None and vars(module) is scope and _is_library(module.__name__):
+            return *own, cells
+        self._files.add(function.__code__.co_filename)
+        names = _global_names(function.__code__)
+        if not IMPURE_BUILTINS.isdisjoint(names):
+            raise UndescribableError(f"{function.__name__} may read the outside world")
+        return *own, cells, tuple((name, scope[name]) for name in names if name in scope)
+
+
+def _data_parts(value: Any) -> tuple[Any, ...]:
+    kind = type(value)
+    if kind in (dict, MappingProxyType):
+        return tuple(value.items())
+    if kind in (list, set):
+        return (frozenset(value),) if kind is set else tuple(value)
+    if kind is object:
+        return ()
+    # An instance of any other built-in or foreign class can have state outside its attributes.
+    for base in kind.__mro__:
+        if base not in (object, tuple, ModuleType) and _is_library(base.__module__) and not _is_transparent(base):
+            raise UndescribableError(f"a {kind.__qualname__} is not plain data")
+    slots = [name for base in kind.__mro__ for name in vars(base).get("__slots__", ()) if name != "_hash"]
+    items = tuple(value) if isinstance(value, tuple) else ()
+    return items, tuple(getattr(value, name, None) for name in slots), _attributes(value)
+
+
+def _is_transparent(cls: type) -> bool:
+    return cls.__module__.startswith(("quorate.", "abc", "collections.abc", "__future__")) or cls.__name__ == "Generic"
+
+
+def _attributes(owner: Any) -> tuple[tuple[str, Any], ...]:
+    attributes = dict(getattr(owner, "__dict__", {}))
+    if isinstance(owner, enum.EnumMeta):
+        # These hold `enum`'s own tables of the members.
+        internal = [name for name in attributes if name.strip("_") == name[1:-1] or name == "__new__"]
+        attributes |= dict.fromkeys(internal) | dict(owner.__members__)
+    return tuple(
+        (name, value)
+        for name, value in attributes.items()
+        if name not in IGNORED_ATTRIBUTES and not _is_memo(type(owner), name)
+    )
+
+
+def _is_memo(cls: type, name: str) -> bool:
+    return cls.__module__.startswith("quorate.") and isinstance(getattr(cls, name, None), functools.cached_property)
+
+
+def _library_name(value: Any) -> str | None:
+    """Return the name of a module, class or function of a pure package, or None if `value` must be described."""
+    if isinstance(value, ModuleType):
+        return value.__name__ if _is_library(value.__name__) else None
+    if isinstance(value, WrapperDescriptorType | MethodDescriptorType) and value.__objclass__ in (object, int, str):
+        return value.__qualname__
+    if isinstance(value, FunctionType) and value.__module__ is None:
+        # Quorate generated it, in a namespace of its own.
+        return None
+    if not isinstance(value, type | FunctionType | BuiltinFunctionType) or not _is_library(value.__module__ or ""):
+        return None
+    if value.__module__ == "builtins":
+        is_named = value.__name__ not in IMPURE_BUILTINS and not isinstance(value, FunctionType)
+    else:
+        # A library also creates classes and functions from the user's data.
+        named: object = sys.modules[value.__module__]
+        for name in value.__qualname__.split("."):
+            named = getattr(named, name, None)
+        is_named = named is value
+    return f"{value.__module__}.{value.__qualname__}" if is_named else None
+
+
+def _is_library(module: str) -> bool:
+    """Return True for a pure package and False for the user's code. Raise UndescribableError for anything else."""
+    package = module.partition(".")[0]
+    if package in PURE_PACKAGES:
+        return True
+    file = getattr(sys.modules.get(module), "__file__", None) or ""
+    if package in ("quorate_models", "quorate_invariants") or (file.endswith(".py") and is_user_file(file)):
+        return False
+    raise UndescribableError(f"the module {module} may read the outside world")
+
+
+@functools.lru_cache(maxsize=4096)
+def _global_names(code: CodeType) -> tuple[str, ...]:
+    """Return the globals that a function reads. An import counts as a read of `__import__`."""
+    names = []
+    for instruction in dis.get_instructions(code):
+        if instruction.opname in ("LOAD_GLOBAL", "LOAD_NAME"):
+            names.append(instruction.argval)
+        elif instruction.opname == "IMPORT_NAME":
+            names.append("__import__")
+    names += [name for inner in code.co_consts if isinstance(inner, CodeType) for name in _global_names(inner)]
+    return tuple(dict.fromkeys(names))
+
+
+@functools.lru_cache(maxsize=256)
+def _without_comments(lines: tuple[str, ...]) -> str:
+    """Return the statements of a file. Comments inside a statement stay, because baselines quote conditions."""
+    skipped = (tokenize.COMMENT, tokenize.NL, tokenize.INDENT, tokenize.DEDENT)
+    statements = []
+    pending: list[tokenize.TokenInfo] = []
+    try:
+        for token in tokenize.generate_tokens(iter(lines).__next__):
+            if token.type == tokenize.NEWLINE and pending:
+                last, column = pending[-1].end
+                statements += [*lines[pending[0].start[0] - 1 : last - 1], lines[last - 1][:column]]
+                pending.clear()
+            elif token.type not in skipped:
+                pending.append(token)
+    except (tokenize.TokenError, SyntaxError):
+        raise UndescribableError("a file was edited after it was loaded") from None
+    return ascii(statements)
