@@ -11,7 +11,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_errors, missing_init_warnings, uninitialized_errors
 from quorate.compiler.compile_error import source_order
-from quorate.compiler.dead_code import switched_off_prefix
+from quorate.compiler.dead_code import stops_before
 from quorate.compiler.lowering.bodies import (
     lower_action,
     lower_property,
@@ -149,7 +149,7 @@ def _lower_actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[i
             for network, message in _receive_sources(shared.model, action):
                 ctx = new_context(shared, pure=False)
                 lowered = lower_to_fixpoint(ctx, action.body, partial(lower_action, ctx, action, network, message))
-                if ctx.has_skipped_history and (ctx.diagnostics or switched_off_prefix(lowered) is None):
+                if ctx.skipped_history and (ctx.diagnostics or not stops_before(lowered, ctx.skipped_history[0])):
                     shared.erased_actions.add(action.name)
                 yield lowered
 

@@ -18,6 +18,12 @@ def switched_off_prefix(action: ir.ActionIR) -> ir.ActionIR | None:
     return None if body is None else replace(action, body=body)
 
 
+def stops_before(action: ir.ActionIR, site: int) -> bool:
+    """Return True if a guard always stops an action before the code from `site` on."""
+    prefix = switched_off_prefix(action)
+    return prefix is not None and all(node.site < site for node in walk_ir(prefix.body) if isinstance(node, ir.Guard))
+
+
 def _until_false_guard(body: tuple[ir.Statement, ...]) -> tuple[ir.Statement, ...] | None:
     for position, statement in enumerate(body):
         match statement:

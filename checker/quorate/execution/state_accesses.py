@@ -70,19 +70,19 @@ class _RecordingCompound(Compound):
     access: Access
     accesses: list[Access]
 
-    def at(self, place: Place) -> Self:
-        located = super().at(place)
+    def _at(self, place: Place) -> Self:
+        located = super()._at(place)
         vars(located).update(vars(self))
         return located
 
-    def component(self, key: Any) -> Any:
-        part = super().component(key)
+    def _component(self, key: Any) -> Any:
+        part = super()._component(key)
         index = key % len(self._items) if isinstance(self, SeqValue) else key
         return _record(part, (*self.access, index), self.accesses)
 
-    def with_component(self, key: Any, new: Any) -> Any:
+    def _with_component(self, key: Any, new: Any) -> Any:
         self.accesses.append((*self.access, key))
-        return super().with_component(key, new)
+        return super()._with_component(key, new)
 
 
 class _RecordingMap(_RecordingCompound, MapValue):

@@ -82,7 +82,7 @@ class Interpreter:
         lvalue = None if view._frozen else StatePath(working, self.variables, name)
         if isinstance(kind, NetworkType):
             return NetworkValue(kind, value, lvalue, view._sent, view._before_send)
-        return value.at(lvalue) if lvalue is not None and isinstance(value, Compound) else value
+        return value._at(lvalue) if lvalue is not None and isinstance(value, Compound) else value
 
     def write(self, view: Any, declared: Declaration, value: Any) -> None:
         """Check and store a variable's value. Called by `Declaration.__set__`."""

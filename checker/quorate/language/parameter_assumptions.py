@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
 from quorate.language.params import BinaryExpression, Constant, Expression, Param, evaluate_constant, fraction
-
-if TYPE_CHECKING:
-    from quorate.language.model import Model
 
 USAGE_HINT = "write Assume(q1 + q2, greater_than=nodes) or Assume(nodes, at_least=2 * faults + 1)"
 
@@ -62,20 +59,3 @@ def _parameters_in(side: Any) -> Iterator[Param]:
         yield side
     elif type(side) is not int:
         raise DeclarationError("Q012", "Assume compares only integers and integer parameters", USAGE_HINT)
-
-
-def active_assumptions(model: Model) -> dict[str, Assume]:
-    """Return, by name, the assumptions that proofs of `model` make: those that its own parameter values satisfy."""
-    declared: dict[str, Assume] = model._declarations(Assume)
-    return {name: entry for name, entry in declared.items() if entry._holds(model._meta.parameters_in_use)}
-
-
-def assumed_parameters(model: Model) -> set[str]:
-    """Return the names of the parameters that occur in the active assumptions."""
-    return {str(parameter) for entry in active_assumptions(model).values() for parameter in entry._parameters}
-
-
-def satisfies_assumptions(model: Model, changes: Mapping[str, Constant]) -> bool:
-    """Return True if the active assumptions of `model` still hold after the given changes to its parameter values."""
-    values = {**model._meta.parameters_in_use, **changes}
-    return all(entry._holds(values) for entry in active_assumptions(model).values())

@@ -164,7 +164,7 @@ def llvm_lines(model):
     emit_page_codec(modules[2], layout.words)
     emit_sorted_array_ops(modules[3], layout.words)
     if "Server" in model.types:
-        emit_canonicalizer(modules[4], system.variables, (model.types["Server"],))
+        emit_canonicalizer(modules[4], system.variables, (model.types["Server"],), tagged=False, bags_break_ties=True)
     return sum(str(module).count("\n") for module in modules)
 
 

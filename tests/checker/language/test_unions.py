@@ -27,6 +27,7 @@ from quorate.compiler.lint import lint
 from quorate.data.errors import DeclarationError, LoadError
 from quorate.data.verdict import Holds, Proved, Violated
 from quorate.execution.rerun_outcome import Still
+from quorate.language.types.records import RecordValue
 
 
 class Desk(Model):
@@ -330,3 +331,7 @@ def test_fields_of_optional_and_union_values_can_be_mutated_in_place():
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == len(seen)
     assert len(seen) > 20
+
+
+def test_no_attribute_of_a_record_can_hide_a_field():
+    assert [name for name in dir(RecordValue) if not name.startswith("_")] == []

@@ -6,8 +6,8 @@ import enum
 from collections.abc import Collection, Mapping, Sequence
 from typing import TypeAlias
 
+from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.model import Model, declared_parameters
-from quorate.language.parameter_assumptions import satisfies_assumptions
 
 Values: TypeAlias = Mapping[str, int]
 

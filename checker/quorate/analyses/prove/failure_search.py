@@ -14,8 +14,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.trace import Trace
+from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.model import iter_initial_states
-from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full

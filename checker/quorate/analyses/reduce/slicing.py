@@ -169,7 +169,7 @@ class ModelSlice:
         match kind:
             case RecordType():
                 assert isinstance(sliced, RecordType)
-                items = (self._project_value(kind.fields[name], value.component(name)) for name in sliced.fields)
+                items = (self._project_value(kind.fields[name], value._component(name)) for name in sliced.fields)
                 return RecordValue(sliced, tuple(items))
             case UnionType():
                 return self._project_value(kind.options[kind.variant_index(value._type.name)], value)

@@ -77,7 +77,7 @@ class SuiteBaselines:
     def review(self, result: SuiteResult) -> SuiteResult:
         """Add the checks that only the suite or only its baseline has, and the advice that follows."""
         # The sweeps of a model that does not load are not expanded, so their records only seem to be stale.
-        has_errors = any(outcome.error for outcome in result.outcomes)
+        has_errors = any(outcome.error or not outcome.has_run for outcome in result.outcomes)
         removed = [self.removed_checks(suite) for suite in self.suites if not (has_errors and suite.unloadable)]
         result = replace(
             result,

@@ -58,7 +58,6 @@ class LoweringContext:
         self.passes = 0
         # True if the bodies of statements with a faulty header are lowered too, only to report their errors.
         self.reports_nested_errors = False
-        self.has_skipped_history = False
         self.call_stack: list[Any] = []
         self.scope: Scope
         self.start_pass()
@@ -71,6 +70,8 @@ class LoweringContext:
         self.types_changed = False
         self.has_new_types = False
         self.has_skipped_bodies = False
+        # For each skipped history block, the number of the sites that precede it.
+        self.skipped_history: list[int] = []
         self.passes += 1
         self.sites: list[ir.Site] = []
         self.diagnostics: list[Diagnostic] = []

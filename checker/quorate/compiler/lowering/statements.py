@@ -202,7 +202,7 @@ def _lower_title(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:
 def _lower_history_block(ctx: LoweringContext, node: ast.If) -> list[ir.Statement]:
     """Lower the statements that a model without history skips, and verify that they have no ordinary effect."""
     if not ctx.model._keeps_history:
-        ctx.has_skipped_history = True
+        ctx.skipped_history.append(len(ctx.shared.sites) + len(ctx.sites))
         return []
     lowered: list[ir.Statement] = []
     saw_history = ctx.sees_history

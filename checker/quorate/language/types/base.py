@@ -201,7 +201,7 @@ class StatePath:
     def read(self) -> Any:
         value = self.state[self.variable]
         for key in self.keys:
-            value = value.component(key)
+            value = value._component(key)
         return value
 
     def write(self, value: Any) -> None:
@@ -215,11 +215,14 @@ class StatePath:
 def _replace_at(value: Any, keys: tuple[Any, ...], new: Any) -> Any:
     if not keys:
         return new
-    return value.with_component(keys[0], _replace_at(value.component(keys[0]), keys[1:], new))
+    return value._with_component(keys[0], _replace_at(value._component(keys[0]), keys[1:], new))
 
 
 class Compound:
-    """An immutable value with components. `_place` is the state location that it was read from, or None."""
+    """An immutable value with components. `_place` is the state location that it was read from, or None.
+
+    Its methods are private so that they cannot hide a field of a record.
+    """
 
     __slots__ = ("_items", "_place", "_type")
     _type: Any
@@ -229,15 +232,15 @@ class Compound:
     def __init__(self, kind: Type, items: Any, path: StatePath | None = None) -> None:
         self._type, self._items, self._place = kind, items, path
 
-    def component(self, key: Any) -> Any:
+    def _component(self, key: Any) -> Any:
         """Return the component at `key` as a plain value, without a link to its location in the state."""
         raise NotImplementedError
 
-    def with_component(self, key: Any, new: Any) -> Any:
+    def _with_component(self, key: Any, new: Any) -> Any:
         """Return a copy with the component at `key` replaced. The result is checked when it is stored."""
         raise NotImplementedError
 
-    def at(self, place: StatePath) -> Self:
+    def _at(self, place: StatePath) -> Self:
         """Return a copy of the value whose mutating methods update the state at the location `place`."""
         return type(self)(self._type, self._items, place)
 
@@ -248,11 +251,11 @@ class Compound:
         return str(self._type.show(self))
 
     def _read_component(self, key: Any) -> Any:
-        part = self.component(key)
+        part = self._component(key)
         if part is UNSET:
             raise ModelFault("none", f"there is no value yet at {key!r}")
         if self._place is not None and isinstance(part, Compound):
-            return part.at(self._place.child(key))
+            return part._at(self._place.child(key))
         return part
 
     def _update(self, change: Callable[[Any], Any]) -> None:

@@ -100,7 +100,7 @@ class MapValue(Compound, Mapping[Any, Any]):
 
     def __setitem__(self, key: Any, value: Any) -> None:
         self._key_rank(key)
-        self._update(lambda current: current.with_component(key, value))
+        self._update(lambda current: current._with_component(key, value))
 
     def update(self, entries: Mapping[Any, Any], /) -> None:
         for key, value in entries.items():
@@ -119,10 +119,10 @@ class MapValue(Compound, Mapping[Any, Any]):
             return False
         return True
 
-    def component(self, key: Any) -> Any:
+    def _component(self, key: Any) -> Any:
         return self._items[self._key_rank(key)]
 
-    def with_component(self, key: Any, new: Any) -> MapValue:
+    def _with_component(self, key: Any, new: Any) -> MapValue:
         rank = self._key_rank(key)
         return MapValue(self._type, (*self._items[:rank], new, *self._items[rank + 1 :]))
 

@@ -83,7 +83,7 @@ class NetworkType(Type):
                 return BagValue(self.contents, tuple(items))
             case _:
                 link = self.link(message)
-                return contents.with_component(link, contents.component(link)[1:])
+                return contents._with_component(link, contents._component(link)[1:])
 
 
 class NetworkValue(Compound):
@@ -118,7 +118,7 @@ class NetworkValue(Compound):
                     return BagValue(self._type.contents, (*contents, checked))
                 case _:
                     link = self._type.link(checked)
-                    return contents.with_component(link, (*contents.component(link), checked))
+                    return contents._with_component(link, (*contents._component(link), checked))
 
         try:
             self._update(add_message)

@@ -261,12 +261,12 @@ class RecordValue(Compound):
     def __setattr__(self, name: str, value: Any) -> None:
         if name not in self._type.fields:
             raise AttributeError(f"{self._type.name or 'the record'} has no field {name!r}")
-        self._update(lambda current: current.with_component(name, value))
+        self._update(lambda current: current._with_component(name, value))
 
-    def component(self, key: Any) -> Any:
+    def _component(self, key: Any) -> Any:
         return self._items[self._type.positions[key]]
 
-    def with_component(self, key: Any, new: Any) -> RecordValue:
+    def _with_component(self, key: Any, new: Any) -> RecordValue:
         position = self._type.positions[key]
         # Check the field now, because `RecordType.check` trusts a record that already has the right type.
         checked = self._type.fields[key].check(new)

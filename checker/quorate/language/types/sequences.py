@@ -100,7 +100,7 @@ class SeqValue(Compound, Sequence[Any]):
 
     def __setitem__(self, index: int, value: Any) -> None:
         self._items[index]  # raise IndexError as a list would
-        self._update(lambda current: current.with_component(index, value))
+        self._update(lambda current: current._with_component(index, value))
 
     def __len__(self) -> int:
         return len(self._items)
@@ -111,10 +111,10 @@ class SeqValue(Compound, Sequence[Any]):
     def __contains__(self, item: object) -> bool:
         return item in self._items
 
-    def component(self, key: Any) -> Any:
+    def _component(self, key: Any) -> Any:
         return self._items[key]
 
-    def with_component(self, key: Any, new: Any) -> SeqValue:
+    def _with_component(self, key: Any, new: Any) -> SeqValue:
         items = list(self._items)
         items[key] = new
         return SeqValue(self._type, tuple(items))

@@ -224,3 +224,100 @@ def test_the_first_counterexample_is_printed_before_the_next_check_starts(quorat
 def mark_start(observer, name, progress):
     if progress is None:
         observer.failures.page.line("START")
+
+
+COUNTER = """
+from pathlib import Path
+from quorate import *
+
+class Counter(Model):
+    on = Param(False)
+    nodes = Param(2, minimum=1)
+    Server = Node(nodes)
+    x = Int(0, 3, init=0)
+    y = Int(0, 3, init=0)
+
+    @action
+    def count(self):
+        require(self.x < 2)
+        self.x += 1
+"""
+SMALL = "    @invariant\n    def small(self):\n        return self.x < 3\n"
+
+
+def write_counter(members, options=""):
+    Path("counter.py").write_text(COUNTER + members)
+    Path("quorate.toml").write_text(f'[[check]]\nmodel = "counter.py"\n{options}')
+
+
+def test_switched_off_code_that_widens_a_cone_of_influence_prevents_reuse():
+    actions = """
+    @action
+    def overflow(self):
+        self.y += 1
+
+    @action
+    def off(self):
+        require(self.on)
+        self.x = """
+    write_counter(f"{SMALL}{actions}0", "reduce = true")
+    run().assert_verified()
+    write_counter(f"{SMALL}{actions}self.y", "reduce = true")
+    assert run_warm_and_fresh().exit_code == Exit.MODEL_FAULT
+
+
+def test_a_class_from_an_executed_file_is_part_of_the_question():
+    settings = 'names = {}\nexec(Path("settings.cfg").read_text(), names)\nConfig = names["Config"]\n'
+    for limit, code in ((3, Exit.HOLDS), (2, Exit.SAFETY)):
+        Path("settings.cfg").write_text(f"class Config:\n    LIMIT = {limit}\n")
+        write_counter(SMALL.replace("3", "Config.LIMIT") + settings + "\n" * limit)
+        assert run().exit_code == code
+
+
+def test_history_before_a_false_guard_is_still_checked_for_effects():
+    members = """
+    h = History(Int(0, 3, init=0))
+
+    @property
+    def checked(self):
+        assert self.x < 2
+        return self.x
+
+    @action
+    def off(self):
+        self.h = self.checked
+        require(self.on)
+"""
+    write_counter(SMALL + members)
+    assert "Q508" in run().outcomes[0].error
+
+
+@pytest.mark.slow
+def test_a_new_invariant_can_free_a_reused_proof_of_a_constraint():
+    members = """
+    @action
+    def copy(self):
+        self.y = self.x + 1
+
+    @invariant
+    def follows(self):
+        return self.x > 0 or self.y <= 1
+
+    @constraint
+    def bounded(self):
+        return self.x < 3
+"""
+    proof = 'engine = "prove"\nparameters = { nodes = "any" }'
+    write_counter(members, proof)
+    assert run().outcomes[0].claims[0].scope.bounds
+    write_counter(members + SMALL, proof)
+    assert not run_warm_and_fresh().outcomes[0].claims[0].scope.bounds
+
+
+def test_fail_fast_does_not_take_a_skipped_sweep_for_removed():
+    write_counter(SMALL, SEARCHES)
+    run(update=True).assert_verified()
+    write_counter(SMALL.replace("3", "2"), SEARCHES)
+    assert run().answer == "broken"
+    Path("lock.py").write_text("(")
+    assert run(fail_fast=True).lost_claims == ()

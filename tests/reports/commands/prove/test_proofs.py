@@ -239,6 +239,7 @@ def test_options_are_forwarded_to_prove(quorate, pairs, proving, monkeypatch):
     assert {name: seen[name] for name in seen if name not in ("on_progress", "interrupted")} == {
         "properties": ("full",), "lemmas": None, "without": ("small",), "unbounded": ("top",), "for_any": (),
         "query_time": 5, "max_time": 120, "workers": 3, "k": 2, "lemma_time": 0, "liveness_time": 1,
+        "save_queries": None,
     }  # fmt: skip
 
 

@@ -513,7 +513,7 @@ def test_error_uses_requested_format(suite, quorate, format, start):
     Path("quorate.toml").write_text("checks = 3")
     result = quorate("test", "--format", format)
     assert result.code == Exit.USAGE
-    assert result.out.startswith(start)
+    assert any(line.startswith(start) for line in result.out.splitlines()[: 1 if format == "junit" else None])
     assert "unknown key checks" in result.out
 
 

@@ -16,8 +16,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.trace import Trace
 from quorate.host.deadline import Deadline
+from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.model import declared_parameters
-from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 from quorate.language.properties.base import Property
 from quorate.search.limits import Limits, default_memory_limit

@@ -79,7 +79,8 @@ class ReusingPool:
     def _find(self, query: Query) -> QueryAnswer | None:
         table = self._table(query)
         offered = {self._digests.properties[number]: number for number in (*query.hypotheses, *query.spare)}
-        for names, clauses, is_implication in table.get(self._question(query), ()):
+        answers = (*table.get(self._question(query), ()), *(table.get(self._whole_question(query)) or ()))
+        for names, clauses, is_implication in answers:
             if not offered.keys() >= set(names):
                 continue
             core = [offered[name] for name in names]
@@ -95,7 +96,9 @@ class ReusingPool:
         if answer.status == "yes":
             names = [self._digests.properties[number] for number in answer.core if number >= 0]
             clauses = [number for number in answer.core if number < 0]
-            table.setdefault(self._question(query), []).append((names, clauses, answer.is_implication))
+            # A constraint in the core narrows the claim, and other hypotheses might make it unnecessary.
+            key = self._whole_question(query) if clauses else self._question(query)
+            table[key] = [*(table.get(key) or ()), (names, clauses, answer.is_implication)]
         elif _may_stay_open(query) and _would_repeat(answer):
             table[self._whole_question(query)] = None
         else:

@@ -16,7 +16,7 @@ from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.language.model import Model
 from quorate.language.params import evaluate_constant
 from quorate.language.types import WIDE_INT
-from quorate.smt.terms import BoolTerm, in_range
+from quorate.smt.terms import BoolTerm, and_, in_range
 
 PRACTICAL_LIMIT = 2**20
 """Every proof assumes that integers stay within 2**61. The scope mentions that only if smaller values are affected."""
@@ -57,15 +57,13 @@ class _ScopeFinder:
         self.free = free
         self.instance = instance_scope(model)
         self.values = dict(self.instance.fixed)
-        self.conditions = [
-            condition for condition in conditions if self._free_in(condition) and not self._is_machine_limit(condition)
-        ]
+        self.conditions = self._without_machine_limits([c for c in conditions if self._free_in(c)])
 
     def scope(self) -> ProofScope:
         ranges = tuple(map(self._range_of, self.free))
         premises = [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
         premises += [self._in_range(entry.name, entry.minimum, entry.maximum) for entry in ranges]
-        remaining = [c for c in self.conditions if not self._follows(c, premises)]
+        remaining = self._not_implied(self.conditions, premises)
         fixed = tuple((name, value) for name, value in self.instance.fixed if name not in self.free)
         capped = tuple(entry.name for entry in ranges if self._is_capped(entry, remaining, premises))
         return ProofScope(ranges, fixed, tuple(dict.fromkeys(map(str, remaining))), capped)
@@ -85,19 +83,21 @@ class _ScopeFinder:
     def _free_in(self, condition: LoadCondition) -> Collection[str]:
         return {*parameter_names(condition.smaller), *parameter_names(condition.larger)}.intersection(self.free)
 
-    def _is_machine_limit(self, condition: LoadCondition) -> bool:
-        """Return True if the condition only keeps a number within 2**61, and holds for all practical values."""
-        if not any(
-            isinstance(side, int) and abs(side) == WIDE_INT.hi for side in (condition.smaller, condition.larger)
-        ):
-            return False
-        if not condition.declaration:
-            return True
+    def _without_machine_limits(self, conditions: Sequence[LoadCondition]) -> list[LoadCondition]:
+        """Drop the conditions that only keep a number within 2**61, and hold for all practical values."""
         practical = [self._in_range(name, -PRACTICAL_LIMIT, PRACTICAL_LIMIT) for name in self.params.symbols]
-        return self._follows(condition, practical)
+        declared = [c for c in conditions if _names_machine_limit(c) and c.declaration]
+        binding = set(map(id, self._not_implied(declared, practical)))
+        return [c for c in conditions if not _names_machine_limit(c) or id(c) in binding]
 
-    def _follows(self, condition: LoadCondition, premises: Sequence[BoolTerm]) -> bool:
-        return entails(premises, self.params.condition(condition))
+    def _not_implied(self, conditions: Sequence[LoadCondition], premises: Sequence[BoolTerm]) -> list[LoadCondition]:
+        """Return the conditions that do not follow from the premises. Few do not, so bisection saves most queries."""
+        if not conditions or entails(premises, and_(*map(self.params.condition, conditions))):
+            return []
+        half = len(conditions) // 2
+        if not half:
+            return list(conditions)
+        return self._not_implied(conditions[:half], premises) + self._not_implied(conditions[half:], premises)
 
     def _in_range(self, name: str, minimum: int | None, maximum: int | None) -> BoolTerm:
         if name not in self.params.symbols:
@@ -123,6 +123,10 @@ class _ScopeFinder:
             usual_minimum = self.params.resolver.minimum(name)
         is_restricted = maximum is not None or (minimum is not None and minimum > usual_minimum)
         return ParameterRange(name, minimum, maximum, name in node_count_parameters(self.model), is_restricted)
+
+
+def _names_machine_limit(condition: LoadCondition) -> bool:
+    return any(isinstance(side, int) and abs(side) == WIDE_INT.hi for side in (condition.smaller, condition.larger))
 
 
 def _boundary(holds: Callable[[int], bool], inside: int, end: int) -> int | None:

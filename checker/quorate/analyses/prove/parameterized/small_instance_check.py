@@ -11,9 +11,9 @@ from contextlib import suppress
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, ParameterError
+from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.history.effects import reads_history
 from quorate.language.model import Model, iter_initial_states
-from quorate.language.parameter_assumptions import satisfies_assumptions
 from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit

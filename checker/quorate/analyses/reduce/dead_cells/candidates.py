@@ -68,7 +68,7 @@ def reset_value(kind: Type, initial: Any, slots: list[Type]) -> ir.Expr | None:
         case SetType() | SeqType():
             return ir.Display(kind, (), 0)
         case RecordType():
-            fields = [reset_value(field, initial.component(name), slots) for name, field in kind.fields.items()]
+            fields = [reset_value(field, initial._component(name), slots) for name, field in kind.fields.items()]
             return None if None in fields else ir.Make(kind, tuple(field for field in fields if field is not None))
         case MapType():
             loop = ir.Loop(len(slots), ir.AllOf(kind.key_type), (), ())

@@ -182,7 +182,9 @@ def _library_name(value: Any) -> str | None:
     if not isinstance(value, type | FunctionType | BuiltinFunctionType) or not _is_library(value.__module__ or ""):
         return None
     if value.__module__ == "builtins":
-        is_named = value.__name__ not in IMPURE_BUILTINS and not isinstance(value, FunctionType)
+        # What `exec` defines in an empty namespace also claims this module.
+        is_users = isinstance(value, FunctionType) or (isinstance(value, type) and "__module__" in vars(value))
+        is_named = value.__name__ not in IMPURE_BUILTINS and not is_users
     else:
         # A library also creates classes and functions from the user's data.
         named: object = sys.modules[value.__module__]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.corrections import correction_names
-from quorate.analyses.suite.checks import CheckOrigin, PropertyCheck, SearchCheck, SimulationCheck
+from quorate.analyses.suite.checks import CheckOrigin, PropertyCheck, SearchCheck, SimulationCheck, SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome, coverage_warnings
 from quorate.analyses.suite.reuse.outcomes import deserialize_outcome, is_reusable, serialize_outcome
 from quorate.codegen.coverage import plan_coverage
@@ -43,7 +43,7 @@ def run_or_reuse(
     if isinstance(check, SimulationCheck):
         selected = tuple(prop for prop in selected if not prop.is_temporal)
     system = build.system(with_lock_cycle_check(build.model, selected, deadlock=check.deadlock))
-    live = replace(system, actions=tuple(map(_live_action, system.actions)))
+    live = system if _depends_on_dead_code(check) else replace(system, actions=tuple(map(_live_action, system.actions)))
     try:
         entry = build.results.entry("search", z3_version(), *_question(check, build.model, selected, live))
     except UndescribableError:
@@ -62,6 +62,11 @@ def _needs_python(model: Model, selected: Sequence[Property]) -> bool:
     """Return True if a verdict may depend on code that has no IR: a refinement, or a filter of fair steps."""
     has_filter = any(constraint.where for constraint in model._meta.fairness)
     return any(isinstance(prop, Refinement) or (has_filter and prop.is_temporal) for prop in selected)
+
+
+def _depends_on_dead_code(check: SuiteCheck) -> bool:
+    """Switched-off code can widen a cone of influence, or break a symmetry that keeps a search within its limits."""
+    return bool(check.limits) or (isinstance(check, SearchCheck) and check.reduce)
 
 
 def _live_action(action: ir.ActionIR) -> ir.ActionIR:

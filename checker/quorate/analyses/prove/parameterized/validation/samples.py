@@ -14,9 +14,9 @@ from quorate.analyses.prove.assumptions import parameter_names
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
+from quorate.language.active_assumptions import assumed_parameters, satisfies_assumptions
 from quorate.language.declarations import Node
 from quorate.language.model import Model
-from quorate.language.parameter_assumptions import assumed_parameters, satisfies_assumptions
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType, Type
 from quorate.language.types.sampling import sample_value
