@@ -11,6 +11,9 @@ inputs:
   receipts:
     description: "Models to write a receipt for, one per line with options: orders.py --code tests/test_shop.py. Quote a path that contains spaces."
     default: ""
+  artifact:
+    description: The name of the artifact with the HTML report and the traces. Each use in a workflow needs its own.
+    default: quorate-report
 
 runs:
   using: composite
@@ -18,14 +21,25 @@ runs:
     - name: Install Quorate
       shell: bash
       run: command -v quorate >/dev/null || python -m pip install --quiet "$GITHUB_ACTION_PATH"
+    - name: Restore the cache
+      id: cache
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/quorate-cache
+        # An entry cannot be overwritten, so each run saves its own and restores the newest.
+        key: ${{ inputs.artifact }}-${{ runner.os }}-${{ runner.arch }}-${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: ${{ inputs.artifact }}-${{ runner.os }}-${{ runner.arch }}-
     - name: Check
       shell: bash
       env:
         SUITE: ${{ inputs.suite }}
         RECEIPTS: ${{ inputs.receipts }}
+        BASE: ${{ github.event.pull_request.base.sha || github.event.merge_group.base_sha }}
+        MERGE: ${{ github.event_name == 'pull_request' && github.sha || '' }}
+        XDG_CACHE_HOME: ${{ runner.temp }}/quorate-cache
       run: |
         code=0 omitted=0 section=$(mktemp)
-        trap 'rm -f "$section" "$section.words" "$section.log"' EXIT
+        trap 'rm -f "$section" "$section.words"' EXIT
         touch "$GITHUB_STEP_SUMMARY"
 
         # GitHub discards a summary above 1 MiB, so a section that does not fit goes to the log.
@@ -46,14 +60,24 @@ runs:
           done
         }
 
+        # No check matches the empty pattern, so this only looks for the suite.
+        has_no_suite() { [[ $(quorate test --only '' --out quorate-out/suite 2>&1) = *'no suite found'* ]]; }
+
+        # The event's base can be older than the commit into which GitHub merged the pull request.
+        if [[ -n $MERGE && $(git rev-parse HEAD) = "$MERGE" ]]; then
+          parents=($(git cat-file commit HEAD | sed -n '1,/^$/s/^parent //p'))
+          if (( ${#parents[@]} == 2 )); then BASE=${parents[0]}; fi
+        fi
+        # If the fetch fails, Quorate reports the revision as missing.
+        if [[ -n $BASE ]] && ! git cat-file -e "$BASE" 2> /dev/null; then
+          git fetch --quiet --no-tags --depth=1 origin "$BASE" || true
+        fi
+
         # The suite draws its own counterexamples in the summary, so its traces are kept apart from the others.
-        quorate test ${SUITE:+"$SUITE"} --format github --out quorate-out/suite > "$section.log" 2> "$section" || code=$?
-        if [[ $code = 2 && -z $SUITE && $RECEIPTS = *[![:space:]]* ]] && grep -q 'no suite found' "$section"; then
-          code=0
+        if [[ -z $SUITE && $RECEIPTS = *[![:space:]]* ]] && has_no_suite; then
           echo 'The project has no suite, so only the receipts are checked.'
         else
-          cat "$section" >&2
-          cat "$section.log"
+          quorate test ${SUITE:+"$SUITE"} ${BASE:+--base "${BASE:0:12}"} --format github --out quorate-out/suite || code=$?
         fi
 
         while IFS= read -r line; do
@@ -81,3 +105,17 @@ runs:
           echo "Receipts and diagrams that exceed the size limit of this summary are in the log: $omitted." >> "$GITHUB_STEP_SUMMARY"
         fi
         exit $code
+    - name: Save the cache
+      if: ${{ !cancelled() }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/quorate-cache
+        key: ${{ steps.cache.outputs.cache-primary-key }}
+    - name: Upload the report
+      if: ${{ !cancelled() }}
+      uses: actions/upload-artifact@v6
+      with:
+        name: ${{ inputs.artifact }}
+        path: quorate-out/suite
+        if-no-files-found: ignore
+        overwrite: true

@@ -58,6 +58,8 @@ def cache(request, tmp_path_factory) -> Iterator[Path]:
     home = cache_home(request.config) or tmp_path_factory.mktemp("cache")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_CACHE_HOME", str(home))
+        # In a pull request, this would make `quorate test` compare with the target branch.
+        patch.delenv("GITHUB_BASE_REF", raising=False)
         yield home / "quorate"
 
 

@@ -20,14 +20,14 @@ def run_action(repository, tmp_path, monkeypatch):
     """A function that runs the action in `tmp_path`, and returns the finished process and the job summary."""
     if shutil.which("bash") is None:
         pytest.skip("there is no bash")
-    install, check = yaml.safe_load((repository / "action.yml").read_text())["runs"]["steps"]
+    install, _, check, *_ = yaml.safe_load((repository / "action.yml").read_text())["runs"]["steps"]
     assert "GITHUB_ACTION_PATH" in install["run"]
     monkeypatch.chdir(tmp_path)
 
-    def run(receipts):
+    def run(receipts, base="", merge=""):
         summary = tmp_path / "summary.md"
-        inputs = {"SUITE": "", "RECEIPTS": receipts}
-        assert inputs.keys() == check["env"].keys()
+        inputs = {"SUITE": "", "RECEIPTS": receipts, "BASE": base, "MERGE": merge}
+        assert {*inputs, "XDG_CACHE_HOME"} == check["env"].keys()
         path = os.pathsep.join([str(tmp_path / "bin"), str(Path(sys.executable).parent), os.environ["PATH"]])
         done = subprocess.run(
             ["bash", "-e", "-o", "pipefail", "-c", check["run"]],
@@ -66,6 +66,40 @@ def test_exit_code_is_the_most_severe_one(run_action, suite, receipts, worst):
     """Regression: a receipt's exit code replaced the suite's."""
     install_fake_quorate(f'if [ "$1" = test ]; then exit {suite}; fi; exit "$2"')
     assert run_action(receipts)[0].returncode == worst
+
+
+def git(*arguments):
+    command = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", *arguments]
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+
+
+@pytest.mark.slow
+def test_a_shallow_merge_commit_is_compared_with_its_first_parent(run_action, quorate, tmp_path, monkeypatch):
+    git("init", "-b", "main", "origin")
+    monkeypatch.chdir("origin")
+    git("commit", "--allow-empty", "-m", "Start")
+    outdated_base = git("rev-parse", "HEAD")
+    assert quorate("new", "jobs.py").code == 0
+    broken = Path("jobs.py").read_text()
+    assert quorate("mend", "jobs.py", "--apply", "1").code == 0
+    Path("quorate.toml").write_text('[[check]]\nmodel = "jobs.py"\n')
+    assert quorate("test", "--update").code == 0
+    git("add", "jobs.py", "quorate.toml", "quorate.lock")
+    git("commit", "-m", "Add the model")
+    git("checkout", "-b", "edit")
+    Path("jobs.py").write_text(broken)
+    git("commit", "-am", "Break it")
+    git("checkout", "-b", "merge", "main")
+    git("merge", "--no-ff", "edit", "-m", "Merge")
+    git("clone", "--depth=1", Path.cwd().as_uri(), str(tmp_path / "job"))
+    monkeypatch.chdir(tmp_path / "job")
+
+    done, markdown = run_action("", base=outdated_base, merge=git("rev-parse", "HEAD"))
+    assert done.returncode == 12, done.stderr
+    assert "not compared" not in markdown
+    parts = ["**Broken", "is new: before this edit", "```diff", "```mermaid", "| check |"]
+    assert sorted(parts, key=markdown.index) == parts
+    assert Path("quorate-out/suite/test-report.html").is_file()
 
 
 def test_exit_codes_are_ranked_as_in_the_checker(repository):

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeAlias, get_args, overload
 
+from quorate.data.divergence import VersionDivergence
 from quorate.data.errors import Span
 from quorate.data.property_kinds import TemporalKind, TraceKind
 from quorate.data.renderer_hook import Renderable, load_renderer
@@ -167,11 +168,17 @@ class Trace(Renderable, Sequence["Step"]):
     """The nodes that are known to be data, such as keys, and therefore never take a step."""
     bound_counters: tuple[str, ...] = ()
     """The variables that only count steps in order to bound the search."""
+    divergence: VersionDivergence | None = field(default=None, compare=False)
+    """The comparison with the model's previous version or, for a broken variant, with its base class."""
 
     @builtins.property
     def explanation(self) -> str | None:
         """The `reasons` joined by newlines, or None if there are none."""
         return "\n".join(self.reasons) or None
+
+    def is_new_step(self, number: int) -> bool:
+        """Return True if the model's previous version would not take step `number`."""
+        return self.divergence is not None and number in self.divergence.steps
 
     def shown(self, number: int) -> Mapping[str, Data]:
         """Return the state after step `number`, without the hidden variables."""

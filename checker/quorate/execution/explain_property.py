@@ -28,7 +28,7 @@ from quorate.execution.expression_values import (
     show_value,
     try_eval,
 )
-from quorate.execution.local_sources import with_computed_sources, with_loop_sources
+from quorate.execution.local_sources import entry_names, follows_links, with_computed_sources, with_loop_sources
 from quorate.execution.reason import ALL_TRUE, NONE_TRUE, Reason
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
@@ -251,13 +251,15 @@ class Explainer:
         """Explain a quantifier by the binding that decides it. Its filters are parts of the violation too."""
         shown = {name: show_value(value) for name, value in binding.items()}
         inner = {**env, **binding}
-        located = with_loop_sources(printer.with_names(shown), node.generators, inner)
+        entries = entry_names(node.generators, inner, printer.with_names(shown))
+        located = with_loop_sources(printer.with_names(shown | entries), node.generators, inner)
         body = self.explain(node.elt, inner, located)
         tests = [test for generator in node.generators for test in generator.ifs]
         # In `any(True for row in rows if ...)`, which a database query becomes, the filters decide.
         deciding = tests if isinstance(node.elt, ast.Constant) else ()
         reads = tuple(path for test in deciding for path in find_reads(test, inner, located))
-        reason = Reason("", bindings=tuple(shown.items()), parts=(body,), reads=reads)
+        bindings = tuple((name, text) for name, text in shown.items() if name not in entries)
+        reason = Reason("", bindings=bindings, parts=(body,), reads=reads)
         if not self.is_property:
             return reason
         members = membership_parts(node, inner, printer.with_names(shown))
@@ -324,6 +326,9 @@ class Explainer:
             reason = self.explain_function(function, scope, inner)
         finally:
             self.depth -= 1
+        if reason is not None and follows_links(function.nodes):
+            # The deciding expression shows only the last link.
+            reason = replace(reason, reads=tuple(find_reads(node, env, printer)))
         if not self.is_property:
             return reason
         reason = reason or Reason(

@@ -11,7 +11,7 @@ from quorate.data.trace import StatePath
 from quorate.execution.deciding_cells import exact_location, find_reads
 from quorate.execution.expression_text import SourcePrinter
 from quorate.execution.expression_values import show_value, try_eval
-from quorate.language.types import SeqValue
+from quorate.language.types import Compound, SeqValue
 
 
 def with_loop_sources(
@@ -40,6 +40,29 @@ def with_computed_sources(
             cells = (*printer.reads.get(target.id, ()), *find_reads(node.value, env, printer))
             printer = replace(printer, reads={**printer.reads, target.id: cells})
     return printer
+
+
+def entry_names(loops: Iterable[ast.comprehension], env: dict[str, Any], printer: SourcePrinter) -> dict[str, str]:
+    """Name each record or collection that a loop over `m.values()` binds by its entry, as in `self.peer[s1]`."""
+    names = {}
+    for loop in loops:
+        match loop.iter:
+            case ast.Call(ast.Attribute(container, "values"), []):
+                for name, cell, _ in _element_cells(loop.target, loop.iter, env, printer):
+                    if isinstance(env[name], Compound):
+                        names[name] = f"{printer.format(container)}[{cell[-1]}]"
+    return names
+
+
+def follows_links(body: Iterable[ast.AST]) -> bool:
+    """Return True if a function walks through a map or a sequence, as in `node = self.parent[node]`."""
+    for node in body:
+        match node:
+            case ast.Assign([ast.Name(target)], value):
+                indices = (part.slice for part in ast.walk(value) if isinstance(part, ast.Subscript))
+                if any(isinstance(index, ast.Name) and index.id == target for index in indices):
+                    return True
+    return False
 
 
 def _element_cells(

@@ -14,6 +14,8 @@ from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
+from quorate.execution.divergence.compare import with_divergence_from_base
+from quorate.execution.loss_steps import is_own_loss_step
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
 from quorate.execution.milestones import with_milestones
 from quorate.execution.native_run import Execution
@@ -101,7 +103,7 @@ class Participants:
         trace = with_milestones(
             with_explanation(trace, reason), reason, lambda number: self._model._interpreter.at(run.states[number])
         )
-        return with_property_info(trace, self._model)
+        return with_divergence_from_base(with_property_info(trace, self._model), self._model)
 
     @cached_property
     def _bound_counters(self) -> tuple[str, ...]:
@@ -118,6 +120,8 @@ class Participants:
         data = self.step_data(step, is_guess=is_guess)
         if data.is_tick or (data.failure is not None and data.received is None):
             return data
+        if data.failure is None and is_own_loss_step(self._model, before, step, self._bound_counters):
+            return replace(data, node=None, failure="loss")
         read = tuple(map(value_to_data, messages_read(self._model, before, step)))
         actor = "" if data.node or data.failure else self._actors.actor_of(before, step)
         return replace(data, read=read, actor=actor, bystanders=self._bystanders(before, step, data))

@@ -136,6 +136,12 @@ def suspend_workflow_commands(page: TextPage) -> Iterator[None]:
         page.verbatim(f"::{token}::")
 
 
+def pull_request_base() -> str | None:
+    """Return the branch that the current job's pull request targets, if there is one."""
+    branch = os.environ.get("GITHUB_BASE_REF")
+    return f"origin/{branch}" if branch else None
+
+
 def _repo_relative_path(path: str) -> str:
     """Return a path relative to `GITHUB_WORKSPACE`, or else to the git root, or else to the working directory."""
     absolute, cwd = Path(path).resolve(), Path.cwd()

@@ -23,6 +23,7 @@ class TimelineEntry:
     call: str
     highlight: str
     is_last_write: bool
+    is_new: bool
     messages: tuple[str, ...]
     values: dict[str, list[tuple[str, str]]]
     changes: tuple[Change, ...]
@@ -55,6 +56,7 @@ def _build_entry(diagram: SequenceDiagram, number: int) -> TimelineEntry:
         call=row.short_call,
         highlight=row.highlight,
         is_last_write=row.is_last_write,
+        is_new=row.is_new,
         messages=tuple(dict.fromkeys(messages)),
         values=values,
         changes=row.changes,

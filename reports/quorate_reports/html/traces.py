@@ -16,7 +16,7 @@ from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.state_table import StateTable, build_state_tables
 from quorate_reports.html.timeline import TimelineEntry, build_timeline
-from quorate_reports.html.trace_drawing import diagram_to_inline_svg
+from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
 from quorate_reports.text.values import Change, format_step, format_value, printable
 from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import WITNESS_KINDS
@@ -55,6 +55,7 @@ class TraceView:
     is_false: bool
     source: str
     values: tuple[tuple[str, str], ...]
+    lead: TraceLead
     drawing: Markup
     timeline: tuple[TimelineEntry, ...]
     data: dict[str, Any]
@@ -102,6 +103,7 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None, v
         is_false=diagram.is_false,
         source="" if fault is None else _fault_excerpt(fault),
         values=() if fault is None else tuple((printable(name), printable(value)) for name, value in fault.values),
+        lead=build_lead(diagram),
         drawing=diagram_to_inline_svg(diagram),
         timeline=build_timeline(diagram),
         data=trace_to_data(trace),

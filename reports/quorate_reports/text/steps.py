@@ -5,12 +5,12 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import islice
+from itertools import groupby, islice
 
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.columns import text_width
-from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.styled import Segment, segment_text
 from quorate_reports.text.values import Change, format_short_call, format_step, format_value, printable
 from quorate_reports.text.view import TIME_VAR, StateView
@@ -18,12 +18,13 @@ from quorate_reports.text.view import TIME_VAR, StateView
 NO_CHANGE = ("nothing changes", DIM)
 NO_VISIBLE_CHANGE = ("only hidden variables change", DIM)
 MILESTONE_MARK = "◆"
+NEW_STEP_LABEL = "▲ new step"
 NUMBER_WIDTH = 6
 MAX_CALL_WIDTH = 24
 NARROW_CALL_WIDTH = 12
 COLUMN_GAP = 2
 MAX_TRACE_CHARS = 6_000
-"""A longer listing is abbreviated to the initial state and the last steps."""
+"""A longer listing is abbreviated to the initial state, the first new step and the last steps."""
 MAX_VALUE_CHARS = 400
 
 
@@ -35,11 +36,13 @@ class TraceLine:
     call: str
     values: tuple[Segment, ...]
     milestones: tuple[str, ...] = ()
+    is_new: bool = False
 
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
-    start, *steps = _trace_lines(trace, view or StateView.default(trace))
+    rows = enumerate(_trace_lines(trace, view or StateView.default(trace)))
+    start, *steps = (replace(row, is_new=trace.is_new_step(number)) for number, row in rows)
     call_width = _call_column_width([text_width(row.call) for row in (start, *steps) if row.values], page.width // 3)
     if view is None:
         start = replace(start, values=tuple(_limit_values(start.values, MAX_TRACE_CHARS // 10)))
@@ -47,12 +50,15 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
     budget, first = MAX_TRACE_CHARS - _rendered_length(page, start, call_width), len(steps)
     while first and (view is not None or (budget := budget - _rendered_length(page, steps[first - 1], call_width)) > 0):
         first -= 1
-    # Replacing a single step with an ellipsis line would save no space.
-    if first > 1:
-        page.line((f"{'…':>4}  ", DIM), f"{pluralize(first, 'step')} omitted; see quorate show --as list")
-        steps = steps[first:]
-    for row in steps:
-        _write_trace_line(page, row, call_width)
+    first_new = next((index for index, row in enumerate(steps) if row.is_new), None)
+    for is_shown, group in groupby(range(len(steps)), key=lambda index: index >= first or index == first_new):
+        indices = list(group)
+        # Replacing a single step with an ellipsis line would save no space.
+        if not is_shown and len(indices) > 1:
+            page.line((f"{'…':>4}  ", DIM), f"{pluralize(len(indices), 'step')} omitted; see quorate show --as list")
+            continue
+        for index in indices:
+            _write_trace_line(page, steps[index], call_width)
     if any(step.is_guess for step in trace.steps):
         page.line(("   ?  inferred step: not reported, but it may have happened here", DIM))
 
@@ -153,6 +159,8 @@ def _dim_if_unread(trace: Trace, variable: str, text: str) -> Segment:
 
 def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
     _write_call_and_values(page, row, call_width)
+    if row.is_new:
+        page.line((NEW_STEP_LABEL, WARN), indent=NUMBER_WIDTH)
     for milestone in row.milestones:
         page.line((f"{MILESTONE_MARK} {printable(milestone)}", BOLD), indent=NUMBER_WIDTH, hang=2)
 

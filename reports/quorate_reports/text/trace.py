@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from quorate.data.errors import Span
 from quorate.data.trace import Data, Trace
-from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.steps import write_steps
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import Change, format_parameters, printable
@@ -56,8 +56,19 @@ def _write_introduction(page: TextPage, trace: Trace, failing: str | None = None
 
 def write_trace(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the steps of a trace, restricted to `view` if given, and the explanation of the violation."""
+    write_divergence(page, trace)
     write_steps(page, trace, view)
     write_explanation(page, trace)
+
+
+def write_divergence(page: TextPage, trace: Trace) -> None:
+    """Write how the trace departs from the previous version, with the edited lines."""
+    if (divergence := trace.divergence) is None:
+        return
+    page.line((printable(divergence.summary), WARN if divergence.names_a_step else ""), indent=2, hang=0)
+    for line in divergence.lines:
+        page.line((printable(str(line)), BAD if line.is_removed else GOOD), indent=4)
+    page.blank()
 
 
 def write_explanation(page: TextPage, trace: Trace) -> None:

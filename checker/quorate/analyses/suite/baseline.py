@@ -55,17 +55,17 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
     try:
         text = read_input_text(path)
         if not CONFLICT.search(text):
-            return _parse_baseline(text, path)
+            return parse_baseline(text, path)
         if not allows_conflicts:
             raise UsageError(f"{path} has an unresolved merge conflict")
-        ours, theirs = (_parse_baseline(CONFLICT.sub(side, text), path) for side in (r"\1", r"\2"))
+        ours, theirs = (parse_baseline(CONFLICT.sub(side, text), path) for side in (r"\1", r"\2"))
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
     conflicts = tuple(name for name, record in ours.records.items() if theirs.records.get(name, record) != record)
     return Baseline({**theirs.records, **ours.records}, ours.version, conflicts)
 
 
-def _parse_baseline(text: str, path: Path) -> Baseline:
+def parse_baseline(text: str, path: Path) -> Baseline:
     data = parse_toml(text, path)
     version = data.get("version")
     if version not in range(legacy_config.VERSION, VERSION + 1):

@@ -1,30 +1,24 @@
-"""The description of a baseline difference as behavior: the changed actions, and executions that only one version has.
-
-The previous version of a model is the one in the last commit that changed the baseline.
-"""
+"""A baseline difference described as behavior: the changed actions, and executions that only one version has."""
 
 from __future__ import annotations
 
-import contextlib
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from quorate.analyses.suite.checks import SuiteCheck, model_file
-from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import InternalError, QuorateError, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
+from quorate.execution.divergence.compare import OldVersion, with_divergence
 from quorate.host import shell
 from quorate.host.files import portable_path
 from quorate.language.generated_steps import step_label
-from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.finder import split_spec
-from quorate.language.loading.git_revisions import last_changed_revision, open_model
-from quorate.language.loading.parameter_sweeps import parse_parameters
 
 if TYPE_CHECKING:
     from quorate.analyses.diff.results import Difference
@@ -47,6 +41,8 @@ class BehaviorChange:
     gained: Trace | None = None
     lost: Trace | None = None
     command: str | None = None
+    is_accepted: bool = False
+    """True if the checks match their own baseline, and differ only from that of `--base`."""
 
     @property
     def title(self) -> str:
@@ -67,14 +63,26 @@ class BehaviorChange:
         return [(heading, trace) for heading, trace in sides if trace is not None]
 
 
-def describe_changes(outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool]) -> tuple[BehaviorChange, ...]:
-    """Describe the checks that have the expected result but differ from the baseline, with one change per model."""
+def describe_changes(
+    outcomes: Sequence[CheckOutcome],
+    since_base: Sequence[CheckOutcome],
+    previous: PreviousVersions,
+    interrupted: Callable[[], bool],
+) -> tuple[BehaviorChange, ...]:
+    """Describe the checks that have the expected result but differ from a baseline, with one change per model."""
+    pending = [outcome for outcome in outcomes if outcome.differences and not outcome.problems]
+    changed = [*since_base, *(item for item in pending if all(item.check != other.check for other in since_base))]
     groups: dict[object, list[CheckOutcome]] = {}
-    for outcome in outcomes:
-        if outcome.differences and not outcome.problems and outcome.model is not None:
-            groups.setdefault(_family(outcome, outcomes), []).append(outcome)
+    for outcome in changed:
+        if outcome.model is not None:
+            groups.setdefault(_family(outcome, changed), []).append(outcome)
     deadline = time.process_time() + COMPARISON_SECONDS
-    return tuple(_describe_change(sorted(group, key=_size), deadline, interrupted) for group in groups.values())
+    changes = []
+    for group in groups.values():
+        change = _describe_change(sorted(group, key=_size), previous, deadline, interrupted)
+        is_pending = any(item.check == other.check for item in group for other in pending)
+        changes.append(replace(change, is_accepted=not is_pending))
+    return tuple(changes)
 
 
 def _family(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> str:
@@ -92,7 +100,7 @@ def _size(outcome: CheckOutcome) -> tuple[bool, int]:
 
 
 def _describe_change(
-    checks: Sequence[CheckOutcome], deadline: float, interrupted: Callable[[], bool]
+    checks: Sequence[CheckOutcome], previous: PreviousVersions, deadline: float, interrupted: Callable[[], bool]
 ) -> BehaviorChange:
     notes = [f"note: {check.upgrade_note}" for check in checks if check.upgrade_note is not None]
     facts = list(dict.fromkeys([*notes, *(fact for check in checks for fact in check.changes.facts)]))
@@ -102,19 +110,21 @@ def _describe_change(
     change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
     errors: list[str] = []
     with OptionalStep("not compared with the previous version", errors.append):
-        change = _with_executions(change, facts, deadline, interrupted)
+        change = _with_executions(change, facts, previous, deadline, interrupted)
     return replace(change, lines=(*change.lines, *errors))
 
 
 def _with_executions(
-    change: BehaviorChange, facts: Sequence[str], deadline: float, interrupted: Callable[[], bool]
+    change: BehaviorChange,
+    facts: Sequence[str],
+    previous: PreviousVersions,
+    deadline: float,
+    interrupted: Callable[[], bool],
 ) -> BehaviorChange:
     """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
     check = change.checks[0].check
-    revision = last_changed_revision(Suite(check.origin.suite, ()).lock)
-    command = None if revision is None else _diff_command(check, revision)
-    if revision is None:
-        return _with_line(change, "with the model and its baseline in git, this report also shows example executions")
+    revision = previous.commit(check.origin.suite)
+    command = _diff_command(check, revision)
     is_partial, states = _size(change.checks[0])
     if command is None or is_partial:
         return change
@@ -124,7 +134,7 @@ def _with_executions(
     if time.process_time() > deadline:
         return _with_line(change, f"not compared with commit {revision}: out of time")
     try:
-        difference, actions = _compare_with_revision(check, revision, deadline, interrupted)
+        difference, actions = _compare_with_revision(check, previous.of(check), deadline, interrupted)
     except InternalError:
         raise
     except QuorateError as error:
@@ -134,6 +144,8 @@ def _with_executions(
         return _with_line(change, f"the model has the same states and steps as in commit {revision}")
     lines = (*_changed_parts(difference, actions, revision), *facts)
     gained = _rejected_by(difference.gained.trace, "the old version")
+    if gained is not None:
+        gained = with_divergence(gained, check.load_instance(), previous.of(check))
     return replace(change, lines=lines, gained=gained, lost=_rejected_by(difference.lost.trace, "the new version"))
 
 
@@ -156,27 +168,18 @@ def _with_line(change: BehaviorChange, line: str) -> BehaviorChange:
 
 
 def _compare_with_revision(
-    check: SuiteCheck, revision: str, deadline: float, interrupted: Callable[[], bool]
+    check: SuiteCheck, version: OldVersion, deadline: float, interrupted: Callable[[], bool]
 ) -> tuple[Difference, list[str]]:
-    """Return the difference of a check's model from its version in `revision`, and the actions where they diverge."""
+    """Return the difference of a check's model from an old version, and the actions where they diverge."""
     # Imported lazily because an unchanged model does not need it.
     from quorate.analyses.diff.diff import compare
 
-    with contextlib.ExitStack() as stack:
-        spec = f"{revision}:{check.spec}"
-        old_class = stack.enter_context(open_model(spec, check.faults, repository=model_file(check.spec).parent))
-        old, new = (
-            model(**parse_parameters(model, check.assignments).points[0])
-            for model in (old_class, load_with_faults(check.spec, check.faults))
-        )
-        difference = compare(
-            old,
-            new,
-            max_states=MAX_COMPARED_STATES,
-            interrupted=lambda: interrupted() or time.process_time() > deadline,
-        )
-        sides = ((new, difference.gained), (old, difference.lost))
-        actions = [step_label(model, action) for model, side in sides for action in side.roots]
+    old, new = version.load(), check.load_instance()
+    difference = compare(
+        old, new, max_states=MAX_COMPARED_STATES, interrupted=lambda: interrupted() or time.process_time() > deadline
+    )
+    sides = ((new, difference.gained), (old, difference.lost))
+    actions = [step_label(model, action) for model, side in sides for action in side.roots]
     return difference, list(dict.fromkeys(actions))
 
 

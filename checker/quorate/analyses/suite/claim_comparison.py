@@ -4,13 +4,43 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim
+from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
+
+
+def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
+    """Add the differences from a record to an outcome and, if it has the expected result, its lost claims."""
+    compared = with_differences(outcome, record.counts)
+    if outcome.problems:
+        return compared
+    counts = outcome.counts
+    is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
+    lost = find_lost_claims(record, outcome, has_same_states=is_complete and not compared.differences)
+    return replace(compared, lost=lost)
+
+
+def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:
+    """Return, by name, the recorded checks that a suite no longer has."""
+    names = {check.name for check in suite.checks}
+    labels = {name: record.title or name for name, record in records.items() if name not in names}
+    # A check that keeps its `name` in the suite gets another key if its options change.
+    titles = {check.label for check in suite.checks}
+    return {
+        name: LostClaim(
+            label,
+            "check removed",
+            f'the check "{label}"',
+            "has other options" if label in titles else "was removed",
+        )
+        for name, label in labels.items()
+    }
 
 
 def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_states: bool) -> tuple[LostClaim, ...]:

@@ -10,7 +10,7 @@ from quorate.analyses.suite.claims import LostClaim, SuiteClaim
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.step_sequence import SequenceResult
-from quorate.data.errors import Exit, did_you_mean
+from quorate.data.errors import Exit, Span, did_you_mean
 from quorate.data.proof_results import ProofResult
 from quorate.data.results import CheckResult, Covered, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
@@ -75,6 +75,7 @@ class CheckOutcome:
     counts: BaselineCounts | None = None
     counterexample: Trace | None = None
     error: str | None = None
+    error_span: Span | None = None
     problems: tuple[str, ...] = ()
     """The deviations from the expected result."""
     warning: str | None = None

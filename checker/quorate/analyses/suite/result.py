@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Self
 
 from quorate.analyses.suite.answer import SuiteAnswer
+from quorate.analyses.suite.base_comparison import BaseComparison
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
@@ -48,6 +49,7 @@ class SuiteResult(Renderable):
     """True if `only` left out some checks."""
     vacuous: tuple[VacuousInvariant, ...] | None = None
     changes: tuple[BehaviorChange, ...] = ()
+    base: BaseComparison | None = None
     updates: tuple[BaselineUpdate, ...] = ()
     notes: tuple[str, ...] = ()
     seconds: float = 0.0

@@ -9,10 +9,9 @@ from pathlib import Path
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.baseline import VERSION, Baseline, CheckRecord, read_baseline
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claim_comparison import find_lost_claims
+from quorate.analyses.suite.claim_comparison import compare_with_record, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
@@ -49,30 +48,12 @@ class SuiteBaselines:
         record = self.by_suite[outcome.check.origin.suite].records.get(outcome.check.name, CheckRecord())
         checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
         outcome = with_further_violations(outcome, checks, record.counts)
-        compared = with_differences(outcome, record.counts)
-        if outcome.problems:
-            return outcome if self.is_update else compared
-        counts = outcome.counts
-        is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
-        lost = find_lost_claims(record, outcome, has_same_states=is_complete and not compared.differences)
-        return replace(outcome, accepted=lost) if self.is_update else replace(compared, lost=lost)
+        compared = compare_with_record(outcome, record)
+        return replace(outcome, accepted=compared.lost) if self.is_update else compared
 
     def removed_checks(self, suite: Suite) -> dict[str, LostClaim]:
         """Return, by name, the recorded checks that a suite no longer has."""
-        names = {check.name for check in suite.checks}
-        records = self.by_suite[suite.path].records
-        labels = {name: record.title or name for name, record in records.items() if name not in names}
-        # A check that keeps its `name` in the suite gets another key if its options change.
-        titles = {check.label for check in suite.checks}
-        return {
-            name: LostClaim(
-                label,
-                "check removed",
-                f'the check "{label}"',
-                "has other options" if label in titles else "was removed",
-            )
-            for name, label in labels.items()
-        }
+        return removed_checks(suite, self.by_suite[suite.path].records)
 
     def review(self, result: SuiteResult) -> SuiteResult:
         """Add the checks that only the suite or only its baseline has, and the advice that follows."""

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
+from quorate.analyses.suite.base_comparison import compare_with_base
 from quorate.analyses.suite.behavior import describe_changes
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claims import LostClaim
@@ -16,6 +17,7 @@ from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.preparation import prepare_suite
+from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.reuse.outcomes import OutcomeCache, result_folder
 from quorate.analyses.suite.review import SuiteBaselines
@@ -59,6 +61,7 @@ def run_suite(
     only: str | Sequence[str] = (),
     big: bool = False,
     update: bool = False,
+    base: str | None = None,
     fail_fast: bool = False,
     fresh: bool = False,
     workers: int | None = None,
@@ -75,7 +78,8 @@ def run_suite(
     `path` is a suite file, its folder, the name of a shipped protocol, or a list of these (default: the suite in the
     working directory). `only` selects checks by patterns of their names, and `big` adds those with `size = "big"`.
     `update` rewrites the baseline if the run is verified. No other file of the project is written. `fail_fast` stops
-    at the first unexpected result, and `fresh` reuses no result of an earlier run.
+    at the first unexpected result, and `fresh` reuses no result of an earlier run. `base` names a git revision to
+    compare with as well, which does not affect the exit code.
 
     `workers` checks run in parallel (default: one per CPU), each for at most `max_time` seconds. `explain_changes`
     compares a model that differs from the baseline with its version in git. `interrupted` replaces Ctrl-C as the stop
@@ -89,7 +93,8 @@ def run_suite(
     suites = load_suites([path] if isinstance(path, str | Path) else path)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
     baselines = SuiteBaselines(suites, checks, is_update=update)
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted:
+    previous = PreviousVersions(base)
+    with previous, DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted:
 
         def stopped() -> bool:
             # Every long step polls this.
@@ -97,9 +102,10 @@ def run_suite(
             return is_interrupted()
 
         cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
-        outcomes = _CheckRun(baselines, cache, stopped, observer, fail_fast).run(checks, workers or default_workers())
+        check_run = _CheckRun(baselines, previous, cache, stopped, observer, fail_fast)
+        outcomes = check_run.run(checks, workers or default_workers())
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
-        outcomes += hunter.find_bugs()
+        outcomes += tuple(map(previous.point_at_edit, hunter.find_bugs()))
         result = SuiteResult(
             suites=suites,
             outcomes=outcomes,
@@ -109,9 +115,12 @@ def run_suite(
             notes=(*_warnings(outcomes), *hunter.notes),
         )
         result = baselines.update(result) if update else baselines.review(result)
+        if base is not None:
+            result = replace(result, base=compare_with_base(base, suites, outcomes))
         # Next to a counterexample, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN:
-            result = replace(result, changes=describe_changes(outcomes, stopped))
+            since_base = () if result.base is None else result.base.changed
+            result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
         if not patterns:
             result = _with_vacuous_invariants(result, stopped)
     return replace(result, seconds=time.perf_counter() - start)
@@ -135,7 +144,8 @@ def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     if interrupted():
         # The search absorbed the Ctrl-C, so pass it on.
         raise KeyboardInterrupt
-    return baselines.compare(outcome)
+    with PreviousVersions(None) as previous:
+        return previous.point_at_edit(baselines.compare(outcome))
 
 
 def find_removed_checks(suite: Suite) -> list[LostClaim]:
@@ -166,6 +176,7 @@ class _CheckRun:
     """The execution of the selected checks."""
 
     baselines: SuiteBaselines
+    previous: PreviousVersions
     cache: OutcomeCache
     interrupted: Callable[[], bool]
     observer: SuiteObserver
@@ -194,7 +205,7 @@ class _CheckRun:
             return skipped_outcome(outcome.check, "skipped after the first failure")
         if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
             outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
-        outcome = self.baselines.compare(outcome)
+        outcome = self.previous.point_at_edit(self.baselines.compare(outcome))
         if outcome.has_run:
             self.observer.on_finished(outcome)
             self.is_stopping = self.fail_fast and bool(outcome.problems)

@@ -68,9 +68,13 @@ def run_check(check: SuiteCheck, resources: CheckResources | None = None) -> Che
         else:
             outcome = _run_and_store(check, resources or CheckResources())
     except QuorateError as error:
-        lines = [diagnostic.render() for diagnostic in getattr(error, "diagnostics", ())] or [error.message]
+        diagnostics = getattr(error, "diagnostics", ())
+        span = next((diagnostic.span for diagnostic in diagnostics if diagnostic.span), None)
+        lines = [diagnostic.render() for diagnostic in diagnostics] or [error.message]
         details = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
-        outcome = CheckOutcome(check, "error", error.exit_code, error=details, problems=(error.message,))
+        outcome = CheckOutcome(
+            check, "error", error.exit_code, error=details, error_span=span, problems=(error.message,)
+        )
     return replace(outcome, seconds=time.perf_counter() - start)
 
 

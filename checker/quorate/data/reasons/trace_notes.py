@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
@@ -10,6 +11,10 @@ from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 
 MAX_LISTED_NAMES = 3
+FAIRNESS_NOTE = re.compile(
+    r"^with .* (it would hold|the check would be inconclusive)|^no fairness assumption"
+    r"|(no declared fairness forces a step|of the loop but never taken)$"
+)
 
 
 @dataclass(frozen=True)
@@ -138,6 +143,11 @@ def describe_note(note: TraceNote) -> str:
             return f"the execution violates the fairness of {action} in {model}"
         case _:
             assert_never(note)
+
+
+def is_about_fairness(text: str) -> bool:
+    """Return True if `text` describes starved steps, or the effect of more fairness."""
+    return FAIRNESS_NOTE.search(text) is not None
 
 
 def _describe_starved(names: tuple[str, ...], where: Literal["at the end", "always", "again and again"]) -> str:

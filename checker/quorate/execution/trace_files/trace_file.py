@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
+from quorate.data.divergence import EditedLine, VersionDivergence
 from quorate.data.errors import Span
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace, UnhandledMessage
 from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
@@ -52,6 +53,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
         **({"bound_counters": list(trace.bound_counters)} if trace.bound_counters else {}),
+        **({"divergence": _divergence_to_data(trace.divergence)} if trace.divergence else {}),
     }
 
 
@@ -104,6 +106,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
         "bound_counters": read_unique_names(data, "bound_counters"),
+        "divergence": _divergence_from_data(read_field(data, "divergence", dict, optional=True)),
     }
 
 
@@ -146,21 +149,12 @@ def source_from_data(data: Mapping[str, Any]) -> Source | None:
 
 
 def fault_to_data(fault: Fault) -> dict[str, Any]:
-    span = fault.span
     return {
         "kind": fault.kind,
         "message": fault.message,
         "action": fault.action,
         "arguments": dict(fault.arguments),
-        "span": None
-        if span is None
-        else {
-            "path": portable_path(span.path),
-            "line": span.line,
-            "column": span.column,
-            "end_line": span.end_line,
-            "end_column": span.end_column,
-        },
+        "span": _span_to_data(fault.span),
         "values": dict(fault.values),
         **({"title": fault.title} if fault.title else {}),
         **({"transaction": fault.transaction} if fault.transaction else {}),
@@ -169,19 +163,55 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
 
 def fault_from_data(data: Mapping[str, Any]) -> Fault:
     """Parse the output of `fault_to_data`. Raises ValueError with a description of any malformed part."""
-    span = read_field(data, "span", dict, optional=True)
-    span_keys = ("line", "column", "end_line", "end_column")
     return Fault(
         kind=read_field(data, "kind", str),
         message=read_field(data, "message", str),
         action=read_field(data, "action", str),
         arguments=_read_values(data, "arguments"),
-        span=None
-        if span is None
-        else Span(read_field(span, "path", str), *(read_field(span, name, int) for name in span_keys)),
+        span=_read_span(data),
         transaction=read_field(data, "transaction", str, optional=True) or "",
         values=_require_string_values(read_field(data, "values", dict)),
         title=read_field(data, "title", str, optional=True) or "",
+    )
+
+
+def _span_to_data(span: Span | None) -> dict[str, Any] | None:
+    return None if span is None else {**asdict(span), "path": portable_path(span.path)}
+
+
+def _read_span(data: Mapping[str, Any]) -> Span | None:
+    span = read_field(data, "span", dict, optional=True)
+    if span is None:
+        return None
+    positions = (read_field(span, name, int) for name in ("line", "column", "end_line", "end_column"))
+    return Span(read_field(span, "path", str), *positions)
+
+
+def _divergence_to_data(divergence: VersionDivergence) -> dict[str, Any]:
+    return {
+        "kind": divergence.kind,
+        "summary": divergence.summary,
+        "steps": list(divergence.steps),
+        "lines": [asdict(line) for line in divergence.lines],
+        "span": _span_to_data(divergence.span),
+        "cells": [list(path) for path in divergence.cells],
+    }
+
+
+def _divergence_from_data(data: Mapping[str, Any] | None) -> VersionDivergence | None:
+    if data is None:
+        return None
+    steps, lines = read_field(data, "steps", list), read_field(data, "lines", list)
+    if not all(type(step) is int for step in steps) or not all(isinstance(line, dict) for line in lines):
+        raise ValueError('"divergence" has a malformed step or line')
+    types = {"file": str, "number": int, "text": str, "is_removed": bool}
+    return VersionDivergence(
+        read_field(data, "kind", str),
+        read_field(data, "summary", str),
+        tuple(steps),
+        tuple(EditedLine(*(read_field(line, key, kind) for key, kind in types.items())) for line in lines),
+        _read_span(data),
+        read_decided_by(data, "cells"),
     )
 
 
@@ -198,9 +228,8 @@ def read_strings(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
     return _require_strings(read_field(data, key, list, optional=True) or [], key)
 
 
-def read_decided_by(data: Mapping[str, Any]) -> tuple[StatePath, ...]:
-    """Read `decided_by`, the paths of the state components that determine the verdict. Raises ValueError if invalid."""
-    key = "decided_by"
+def read_decided_by(data: Mapping[str, Any], key: str = "decided_by") -> tuple[StatePath, ...]:
+    """Read the paths of the state components that decide a verdict or a guard. Raises ValueError if invalid."""
     paths = read_field(data, key, list, optional=True) or []
     if not all(isinstance(path, list) and path for path in paths):
         raise ValueError(f'"{key}" is not a list of state paths')

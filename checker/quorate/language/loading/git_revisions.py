@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -16,14 +14,13 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import LoadError
+from quorate.host.git import export_revision, repository_root
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import split_spec
 from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES, find_spec_after
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
-
-LINK_MODE = b"120000"
 
 
 @contextlib.contextmanager
@@ -39,17 +36,16 @@ def open_model(spec: str, faults: FaultBudgets | None = None, *, repository: Pat
         yield load_with_faults(spec, faults)
         return
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        toplevel = _git("-C", str(repository), "rev-parse", "--show-toplevel", revision=revision)
-        root = Path(toplevel.decode().strip()).resolve()
+        root = repository_root(repository, revision)
         tree = Path(folder).resolve() / "tree"
-        _export_revision(revision, root, tree)
+        export_revision(revision, root, tree)
         copy = _find_copy(Path(path), root, tree)
         if copy is None:
             hint = f"`git ls-tree -r --name-only {revision}` lists its files"
             raise LoadError(f"{path} does not exist in git revision {revision}", hint=hint)
         try:
             with _redirect_imports(root, tree):
-                model = load_with_faults(f"{copy}:{name}" if name else str(copy), faults)
+                model = _load_copy(f"{copy}:{name}" if name else str(copy), faults, root, tree)
         except LoadError as error:
             # Replace the temporary path, which no longer exists when the user reads the message.
             message, new_hint = error.message.replace(str(copy), target), (error.hint or "").replace(str(copy), target)
@@ -73,39 +69,14 @@ def _find_copy(path: Path, root: Path, tree: Path) -> Path | None:
     return None
 
 
-def last_changed_revision(path: Path) -> str | None:
-    """Return the short hash of the last commit that changed a file, or None if git does not track it."""
-    try:
-        chdir = ("-C", str(path.parent))
-        return _git(*chdir, "log", "-1", "--format=%h", "--", path.name, revision="HEAD").decode().strip() or None
-    except LoadError:
-        return None
-
-
-def _export_revision(revision: str, root: Path, tree: Path) -> None:
-    """Write the Python files and links of a revision to `tree`, leaving the repository and its index untouched."""
-    index = {"GIT_INDEX_FILE": str(tree.parent / "index")}
-    chdir = ("-C", str(root))
-    _git(*chdir, "read-tree", revision, revision=revision, env=index)
-    entries = _git(*chdir, "ls-files", "-z", "--stage", revision=revision, env=index).split(b"\0")
-    wanted = (entry for entry in entries if entry.endswith(b".py") or entry.startswith(LINK_MODE))
-    names = b"".join(entry.partition(b"\t")[2] + b"\0" for entry in wanted)
-    _git(*chdir, "checkout-index", "-z", "--stdin", f"--prefix={tree}/", revision=revision, env=index, stdin=names)
-
-
-def _git(*arguments: str, revision: str, env: dict[str, str] | None = None, stdin: bytes = b"") -> bytes:
-    """Run git and return its standard output. Raises LoadError if it fails."""
-    try:
-        process = subprocess.run(
-            ["git", *arguments], capture_output=True, check=False, input=stdin, env=os.environ | (env or {})
-        )
-    except OSError as error:
-        raise LoadError(f"cannot run git: {error.strerror}", hint="install git, or pass a file instead") from None
-    if process.returncode != 0:
-        reason = process.stderr.decode(errors="replace").strip().splitlines()
-        hint = reason[-1] if reason else "`git log` shows the revisions"
-        raise LoadError(f"cannot read git revision {revision}", hint=hint)
-    return process.stdout
+def _load_copy(spec: str, faults: FaultBudgets | None, root: Path, tree: Path) -> type[Model]:
+    """Load an exported model, so that it also reads the revision's data files by relative paths."""
+    cwd = Path.cwd().resolve()
+    if cwd.is_relative_to(root):
+        # If that fails, the model may need a file that git does not track.
+        with contextlib.suppress(LoadError, FileNotFoundError), contextlib.chdir(tree / cwd.relative_to(root)):
+            return load_with_faults(spec, faults)
+    return load_with_faults(spec, faults)
 
 
 @contextlib.contextmanager

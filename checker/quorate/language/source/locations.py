@@ -161,6 +161,10 @@ def _class_source_path(model: type) -> str | None:
     return next(paths, None) or getattr(sys.modules.get(model.__module__), "__file__", None)
 
 
+def is_quorate_source(path: str) -> bool:
+    return path.startswith(_PACKAGE_DIR)
+
+
 def exception_span(error: BaseException) -> Span | None:
     """Return the source span of the innermost traceback frame outside the Quorate package."""
     # This is a hot path, and the `traceback` module would load the source of every frame.
@@ -168,7 +172,7 @@ def exception_span(error: BaseException) -> Span | None:
         error = error.__cause__
     innermost, trace = None, error.__traceback__
     while trace is not None:
-        if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE_DIR):
+        if not is_quorate_source(trace.tb_frame.f_code.co_filename):
             innermost = trace
         trace = trace.tb_next
     if innermost is None:

@@ -176,6 +176,9 @@ class LivenessChecker:
     def _lasso_counterexample(self, prop: Property, query: FairCycleQuery, fair: StateMask) -> Trace:
         lasso = self._shortest_lasso(query, fair)
         trace = self.replay.lasso_trace(prop, lasso)
+        if trace.divergence is not None and trace.divergence.names_a_step:
+            # More fairness would only hide the bug of a broken variant.
+            return trace
         hints = self._fairness_hints(prop, query, lasso, fair)
         return replace(trace, reasons=(*trace.reasons, *map(describe_note, hints)))
 

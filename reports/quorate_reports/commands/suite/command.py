@@ -22,10 +22,12 @@ from quorate_reports.cli.options import (
     variadic_argument,
 )
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
+from quorate_reports.commands.suite.junit import format_junit
+from quorate_reports.commands.suite.markdown import format_markdown
 from quorate_reports.commands.suite.progress import SuiteProgress
-from quorate_reports.commands.suite.report import SuiteReport, format_junit, format_markdown, report_to_data
+from quorate_reports.commands.suite.report import SuiteReport, report_to_data
 from quorate_reports.commands.suite.text import SuiteTextWriter
-from quorate_reports.formats.github import suspend_workflow_commands
+from quorate_reports.formats.github import pull_request_base, suspend_workflow_commands
 from quorate_reports.text.console import TextPage
 
 SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
@@ -45,6 +47,9 @@ class TestOptions:
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
     update: bool = option("--update", "Record a verified run in the baseline, quorate.lock.", default=False)
+    base: str | None = option(
+        "--base", "Also report the changes in behavior and claims since a git revision.", metavar="REVISION"
+    )
     fail_fast: bool = option("-x --fail-fast", "Stop at the first unexpected result.", default=False, rerun=False)
     fresh: bool = option("--fresh", "Reuse no result of an earlier run.", default=False, rerun=False)
     all: bool = option("--all", 'Also run the checks with size = "big".', default=False)
@@ -78,6 +83,7 @@ def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Cal
             only=options.only,
             big=options.all,
             update=options.update,
+            base=options.base or (pull_request_base() if options.format == "github" else None),
             fail_fast=options.fail_fast,
             fresh=options.fresh,
             workers=parse_count(options.workers, "--workers") if options.workers else None,

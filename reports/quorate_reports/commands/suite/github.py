@@ -6,13 +6,15 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
+from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.checks import ReplayCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import QuorateError, Span, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
-from quorate_reports.commands.suite.report import SuiteReport, format_markdown, list_findings
+from quorate_reports.commands.suite.markdown import format_markdown
+from quorate_reports.commands.suite.report import SuiteReport, list_findings
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
@@ -20,6 +22,8 @@ from quorate_reports.formats.github import annotation, definition_spans, suspend
 from quorate_reports.formats.markdown import code_span, escape_markdown
 from quorate_reports.text.wording import trace_headline
 
+MAX_ERRORS = 10
+"""GitHub shows no more error annotations for a step."""
 MAX_SUMMARY_BYTES = 500_000
 """Half of GitHub's limit for a job summary, which leaves room for receipts."""
 
@@ -45,18 +49,15 @@ def write_for_github(report: SuiteReport, text: SuiteTextWriter) -> None:
 
 
 def github_annotations(report: SuiteReport) -> Iterator[str]:
-    """Yield an error for lost claims and each unexpected result and change, and notices of expected violations."""
-    if report.losses:
-        yield annotation("error", "\n".join(report.losses), title="Lost claims")
-    for outcome in report.failures:
-        trace = outcome.counterexample
-        headline = [trace_headline(trace)] if trace is not None and outcome.is_unexpected_violation else []
-        lines = [*headline, *list_findings(outcome), outcome.error, f"reproduce: {outcome.check.command}"]
-        title = f"{_failure_kind(outcome)}: {outcome.check.label}"
-        yield annotation("error", "\n".join(filter(None, lines)), title=title, span=_locate(outcome))
-    for change in report.result.changes:
-        title = f"Behavior changed: {change.title}"
-        yield annotation("error", "\n".join(change.lines), title=title, span=_locate(change.checks[0]))
+    """Yield an error for each reason why the run fails, and milder annotations for what its baseline accepts."""
+    errors = list(_error_annotations(report))
+    if len(errors) > MAX_ERRORS:
+        more = pluralize(len(errors) - MAX_ERRORS + 1, "more error")
+        errors[MAX_ERRORS - 1 :] = [annotation("error", "The job summary lists all checks.", title=more)]
+    yield from errors
+    if report.base_losses:
+        yield annotation("warning", "\n".join(report.base_losses), title="Lost claims that the baseline accepts")
+    yield from (_change_annotation("notice", change) for change in report.result.changes if change.is_accepted)
     expected = [outcome.check for outcome in report.outcomes if outcome.is_expected_violation]
     if known := [check.label for check in expected if check.is_known_violation]:
         message = f"These checks find a known violation: {join_names(known)}"
@@ -66,11 +67,44 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
         yield annotation("notice", message, title=pluralize(len(caught), "expected violation"))
 
 
+def _error_annotations(report: SuiteReport) -> Iterator[str]:
+    if report.losses:
+        yield annotation("error", "\n".join(report.losses), title="Lost claims")
+    # One edit often breaks many checks, and its line needs only one annotation.
+    by_cause: dict[object, list[CheckOutcome]] = {}
+    for outcome in report.failures:
+        by_cause.setdefault(_edited_span(outcome.counterexample) or outcome.error_span or id(outcome), []).append(
+            outcome
+        )
+    for outcome, *others in by_cause.values():
+        trace = outcome.counterexample
+        lines = [trace_headline(trace)] if trace is not None and outcome.is_unexpected_violation else []
+        lines += [trace.divergence.summary] if trace is not None and trace.divergence else []
+        lines += [*list_findings(outcome), outcome.error or "", f"reproduce: {outcome.check.command}"]
+        title = f"{_failure_kind(outcome)}: {outcome.check.label}"
+        title += f", and {pluralize(len(others), 'more check')}" if others else ""
+        span = _edited_span(trace) or outcome.error_span or _locate(outcome)
+        yield annotation("error", "\n".join(filter(None, lines)), title=title, span=span)
+    yield from (_change_annotation("error", change) for change in report.result.changes if not change.is_accepted)
+
+
+def _change_annotation(level: str, change: BehaviorChange) -> str:
+    span = _edited_span(change.gained) or _locate(change.checks[0])
+    return annotation(level, "\n".join(change.lines), title=f"Behavior changed: {change.title}", span=span)
+
+
+def _edited_span(trace: Trace | None) -> Span | None:
+    return None if trace is None or trace.divergence is None else trace.divergence.span
+
+
 def format_job_summary(report: SuiteReport) -> str:
-    """Return the Markdown report, followed by as many diagrams as fit, with those of unexpected violations first."""
-    summary = format_markdown(report) + "\n"
+    """Return the Markdown report with the most important diagram. As many others as fit follow it, folded."""
+    diagrams = list(_unexpected_diagrams(report))
+    lead = "".join(f"{heading}\n\n{_mermaid(trace)}" for heading, trace in diagrams[:1])
+    summary = format_markdown(report, lead) + "\n"
     size = len(summary.encode(errors="backslashreplace"))
-    for section in _diagram_sections(report):
+    for heading, trace in (*diagrams[1:], *_expected_diagrams(report)):
+        section = f"\n{heading}\n\n<details><summary>Diagram</summary>\n\n{_mermaid(trace)}\n</details>\n"
         size += len(section.encode(errors="backslashreplace"))
         if size > MAX_SUMMARY_BYTES:
             return f"{summary}\nThe HTML report has further diagrams.\n"
@@ -78,24 +112,24 @@ def format_job_summary(report: SuiteReport) -> str:
     return summary
 
 
-def _diagram_sections(report: SuiteReport) -> Iterator[str]:
+def _unexpected_diagrams(report: SuiteReport) -> Iterator[tuple[str, Trace]]:
     for outcome in report.failures:
         if outcome.counterexample is not None:
-            yield _diagram_section(_failure_kind(outcome), outcome, outcome.counterexample)
+            yield _with_heading(_failure_kind(outcome), outcome, outcome.counterexample)
     for change in report.result.changes:
         for heading, trace in change.executions:
-            yield f"\n**{heading}** ({code_span(change.checks[0].check.label)})\n\n{_mermaid(trace)}"
+            yield f"**{heading}** ({code_span(change.checks[0].check.label)})", trace
+
+
+def _expected_diagrams(report: SuiteReport) -> Iterator[tuple[str, Trace]]:
     for outcome in report.outcomes:
         if outcome.is_expected_violation and outcome.counterexample is not None:
             kind = "Known violation" if outcome.check.is_known_violation else "Expected violation"
-            yield _diagram_section(kind, outcome, outcome.counterexample)
+            yield _with_heading(kind, outcome, outcome.counterexample)
 
 
-def _diagram_section(kind: str, outcome: CheckOutcome, trace: Trace) -> str:
-    heading = f"\n**{kind}: {code_span(outcome.check.label)}**: {escape_markdown(trace_headline(trace))}\n\n"
-    if outcome.is_expected_violation:
-        return f"{heading}<details><summary>Diagram</summary>\n\n{_mermaid(trace)}\n</details>\n"
-    return heading + _mermaid(trace)
+def _with_heading(kind: str, outcome: CheckOutcome, trace: Trace) -> tuple[str, Trace]:
+    return f"**{kind}: {code_span(outcome.check.label)}**: {escape_markdown(trace_headline(trace))}", trace
 
 
 def _mermaid(trace: Trace) -> str:

@@ -75,8 +75,13 @@ def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
 
 
 def _caveat(result: SuiteResult) -> str | None:
+    base = result.base
+    if base is not None and base.lost:
+        return f"claims were lost since {base.revision}"
     if any(outcome.differences for outcome in result.outcomes):
         return "the behavior changed"
+    if base is not None and base.changed:
+        return f"the behavior changed since {base.revision}"
     if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):
         return "no property was decided"
     passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from markupsafe import Markup
 
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
+from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.html.jinja_env import embedded_json, render_page
-from quorate_reports.html.trace_drawing import diagram_to_inline_svg
+from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
 from quorate_reports.html.traces import TraceView, build_trace_views
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.steps import step_to_text
@@ -32,6 +35,7 @@ class TraceFigure:
     doc: str
     reasons: tuple[str, ...]
     is_false: bool
+    lead: TraceLead
     drawing: Markup
 
 
@@ -45,6 +49,16 @@ class CheckRow:
     verdict: str
     states: str
     time: str
+
+
+@dataclass(frozen=True)
+class CheckGroup:
+    """Template data for the checks of one protocol."""
+
+    name: str
+    totals: str
+    has_passed: bool
+    rows: tuple[CheckRow, ...]
 
 
 @dataclass(frozen=True)
@@ -86,16 +100,16 @@ class ViolationSection:
 def render_suite_page(report: SuiteReport) -> str:
     """Render a run as a self-contained HTML page."""
     # Names are unique only within a suite, and a run can have several.
-    anchors = {id(outcome): f"check-{number}" for number, outcome in enumerate(report.outcomes, start=1)}
+    anchors = {id(outcome.check): f"check-{number}" for number, outcome in enumerate(report.outcomes, start=1)}
     failures = _failure_sections(report, anchors)
-    changes = [_change_section(change, anchors[id(change.checks[0])]) for change in report.result.changes]
+    changes = [_change_section(change, anchors[id(change.checks[0].check)]) for change in report.result.changes]
     expected = [outcome for outcome in report.outcomes if outcome.is_expected_violation]
-    known = [_violation_section(item, anchors[id(item)]) for item in expected if item.check.is_known_violation]
-    variants = [_violation_section(item, anchors[id(item)]) for item in expected if item.check.is_broken_variant]
+    known = [_violation_section(item, anchors[id(item.check)]) for item in expected if item.check.is_known_violation]
+    variants = [_violation_section(item, anchors[id(item.check)]) for item in expected if item.check.is_broken_variant]
     linked = {section.anchor for section in failures} | {section.anchor for section in (*known, *variants)}
     links = {key: anchor for key, anchor in anchors.items() if anchor in linked}
     for change, section in zip(report.result.changes, changes, strict=True):
-        links |= {id(check): section.anchor for check in change.checks}
+        links |= {id(check.check): section.anchor for check in change.checks}
     return render_page(
         "suite.html",
         script="report.js",
@@ -106,12 +120,12 @@ def render_suite_page(report: SuiteReport) -> str:
         totals=count_checks(report),
         summary=report.summary,
         notes=[printable(note) for note in report.notes],
-        losses=report.losses,
+        claim_changes=report.claim_changes,
         failures=failures,
         changes=changes,
         known_violations=known,
         variants=variants,
-        checks=[_check_row(outcome, links.get(id(outcome), "")) for outcome in report.outcomes],
+        groups=list(_check_groups(report.outcomes, links)),
         tones=CSS_CLASSES,
         marks=VERDICT_MARKS,
         reproduce=printable(report.reproduce),
@@ -122,13 +136,13 @@ def render_suite_page(report: SuiteReport) -> str:
 def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[FailureSection]:
     featured = report.featured_failures
     views = build_trace_views([outcome.counterexample for outcome in featured if outcome.counterexample is not None])
-    viewers = dict(zip(map(id, featured), views, strict=True))
+    viewers = dict(zip((id(outcome.check) for outcome in featured), views, strict=True))
     sections = []
     for outcome in report.failures:
-        viewer = viewers.get(id(outcome))
+        viewer = viewers.get(id(outcome.check))
         trace = next(iter(obligation_traces(outcome)), outcome.counterexample)
         section = FailureSection(
-            anchor=anchors[id(outcome)],
+            anchor=anchors[id(outcome.check)],
             name=printable(outcome.check.label),
             lines=_printable_lines(list_findings(outcome)),
             error="\n".join(_printable_lines((outcome.error or "").splitlines())),
@@ -162,7 +176,31 @@ def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
 
 def _figure(trace: Trace) -> TraceFigure:
     diagram = build_diagram(trace)
-    return TraceFigure(diagram.headline, diagram.doc, diagram.reasons, diagram.is_false, diagram_to_inline_svg(diagram))
+    return TraceFigure(
+        diagram.headline,
+        diagram.doc,
+        diagram.reasons,
+        diagram.is_false,
+        build_lead(diagram),
+        diagram_to_inline_svg(diagram),
+    )
+
+
+def _check_groups(outcomes: Sequence[CheckOutcome], links: dict[int, str]) -> Iterator[CheckGroup]:
+    """Group the checks by the shipped protocol, package or file that has their model."""
+    groups: dict[str, list[CheckOutcome]] = {}
+    for outcome in outcomes:
+        file = Path(split_spec(outcome.check.model)[0])
+        packages = [part for part in file.parents[:-1] if (outcome.check.origin.folder / part / "__init__.py").exists()]
+        name = (packages[-1] if packages else file).as_posix()
+        groups.setdefault(name if outcome.check.origin.has_baseline else outcome.check.origin.suite.stem, []).append(
+            outcome
+        )
+    for name, members in groups.items():
+        passed = sum(outcome.is_as_expected for outcome in members)
+        totals = f"{passed} of {pluralize(len(members), 'check')} as expected"
+        rows = tuple(_check_row(outcome, links.get(id(outcome.check), "")) for outcome in members)
+        yield CheckGroup(printable(name), totals, passed == len(members), rows)
 
 
 def _check_row(outcome: CheckOutcome, anchor: str) -> CheckRow:

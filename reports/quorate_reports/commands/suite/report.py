@@ -1,13 +1,12 @@
-"""The result of a suite run, and its JSON, JUnit and Markdown formats."""
+"""The result of a suite run, and its JSON format."""
 
 from __future__ import annotations
 
 from dataclasses import asdict, dataclass
 from functools import cached_property
-from pathlib import Path
 from typing import Any
-from xml.sax.saxutils import escape, quoteattr
 
+from quorate.analyses.suite.base_comparison import BaseComparison
 from quorate.analyses.suite.baseline import COUNT_FIELDS
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.claims import ASSERTION, SuiteClaim
@@ -17,15 +16,11 @@ from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
-from quorate.host.files import portable_path
-from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.prove.assumptions import proof_remarks
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.summary import RunSummary, summarize
-from quorate_reports.commands.suite.table import outcome_mark
-from quorate_reports.formats.markdown import code_cell, code_span, escape_markdown
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration
 
@@ -53,6 +48,21 @@ class SuiteReport:
     def losses(self) -> list[str]:
         return describe_losses(self.result.lost_claims)
 
+    @property
+    def base_losses(self) -> list[str]:
+        """The claims that were lost since `--base`, and that the baseline has accepted."""
+        lost = () if self.result.base is None else self.result.base.lost
+        return describe_losses([loss for loss in lost if loss not in self.result.lost_claims])
+
+    @property
+    def claim_changes(self) -> list[tuple[str, list[str]]]:
+        """The lost and gained claims, in groups with a label."""
+        groups = [("lost", self.losses)]
+        if (base := self.result.base) is not None:
+            since = f"since {printable(base.revision)}"
+            groups += [(f"lost {since}", self.base_losses), (f"gained {since}", list(map(printable, base.gained)))]
+        return [(label, lines) for label, lines in groups if lines]
+
     @cached_property
     def summary(self) -> RunSummary:
         return summarize(self.result.suites, self.outcomes, self.result.vacuous or ())
@@ -60,7 +70,7 @@ class SuiteReport:
     @property
     def notes(self) -> list[str]:
         result = self.result
-        notes = list(result.notes)
+        notes = [*result.notes, *(() if result.base is None else result.base.notes)]
         notes += dict.fromkeys(line for item in self.outcomes if item.proof for line in proof_remarks(item.proof))
         accepted = [loss for update in result.updates for loss in update.accepted]
         notes += [f"accepted: {line}" for line in describe_losses(accepted)]
@@ -116,12 +126,23 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "stale": list(report.result.stale),
         "partial": report.result.is_partial,
         "lost_claims": [asdict(loss) for loss in report.result.lost_claims],
+        "base": None if report.result.base is None else _base_to_data(report.result.base),
         "new": list(report.result.new),
         "left_out": report.result.left_out,
         "cannot_fail": None
         if report.result.vacuous is None
         else [_vacuous_to_data(item) for item in report.result.vacuous],
         "reproduce": report.reproduce,
+    }
+
+
+def _base_to_data(base: BaseComparison) -> dict[str, Any]:
+    return {
+        "revision": base.revision,
+        "differences": {outcome.check.name: list(outcome.differences) for outcome in base.changed},
+        "lost_claims": [asdict(loss) for loss in base.lost],
+        "gained_claims": list(base.gained),
+        "notes": list(base.notes),
     }
 
 
@@ -168,71 +189,6 @@ def _claim_to_data(claim: SuiteClaim) -> dict[str, Any]:
         "evidence": claim.evidence.value,
         "scope": claim.scope.to_data(lambda assumption: assumption.name),
     }
-
-
-def format_junit(report: SuiteReport) -> str:
-    failures = sum(not outcome.is_as_expected for outcome in report.outcomes) + len(report.result.stale)
-    tests = len(report.outcomes) + len(report.result.stale)
-    totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.result.seconds:.3f}"'
-    lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
-    lines.append(f"  <testsuite name={_xml_attr(report.result.name)} {totals}>")
-    for outcome in report.outcomes:
-        case = f"classname={_xml_attr(_junit_classname(outcome.check.model))} name={_xml_attr(outcome.check.label)}"
-        lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
-        if not outcome.is_as_expected:
-            details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
-            message = _xml_attr(list_findings(outcome)[0])
-            lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
-        lines.append("    </testcase>")
-    for loss in report.result.removed:
-        lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')
-        lines.append(f"      <failure message={_xml_attr(str(loss))}/>")
-        lines.append("    </testcase>")
-    return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
-
-
-def _junit_classname(model: str) -> str:
-    """Convert a model spec to a dotted name. Jenkins treats the part before the last dot as the package."""
-    target, name = split_spec(model)
-    parts = [*Path(target).with_suffix("" if target.endswith((".py", ".json")) else Path(target).suffix).parts, name]
-    return ".".join(part for part in parts if portable_path(part).strip("./"))
-
-
-def _xml_attr(text: str) -> str:
-    return quoteattr(_xml_safe(text))
-
-
-def _xml_safe(text: str) -> str:
-    """Escape the unprintable characters that XML cannot represent, but keep line breaks."""
-    return "\n".join(printable(line) for line in text.split("\n"))
-
-
-def format_markdown(report: SuiteReport) -> str:
-    ordered = sorted(report.outcomes, key=lambda outcome: outcome.is_as_expected)
-    rows = [
-        (
-            outcome_mark(outcome),
-            code_cell(outcome.check.label),
-            outcome.label,
-            "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
-            format_duration(outcome.seconds),
-            "<br>".join(map(escape_markdown, list_findings(outcome))),
-        )
-        for outcome in ordered
-    ]
-    rows += [
-        ("~", code_cell(loss.check), "stale", "", "", escape_markdown(str(loss))) for loss in report.result.removed
-    ]
-    lines = [f"**{escape_markdown(report.headline)}** ({count_checks(report)})", ""]
-    for row in report.summary.rows:
-        assumptions = f" ({row.assumptions})" if row.assumptions else ""
-        lines.append(f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}")
-    changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.result.changes]
-    lines += [f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes)]
-    lines.append("")
-    lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
-    lines += ["| " + " | ".join(row) + " |" for row in rows]
-    return "\n".join([*lines, "", code_span(report.reproduce)])
 
 
 def count_checks(report: SuiteReport) -> str:

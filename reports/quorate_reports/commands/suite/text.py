@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -30,6 +31,7 @@ from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import VERDICT_MARKS, trace_headline
 
+MAX_ROWS_WHEN_BROKEN = 4
 MAX_DIFFERENCES = 8
 """The number of baseline differences printed per check or model. The other report formats list all of them."""
 
@@ -66,9 +68,10 @@ class SuiteTextWriter:
             self._write_change(change)
         if self.verbose:
             self._write_tables(report, violations)
-        for line in report.losses:
-            page.line(("lost: ", WARN), line)
-        if report.losses:
+        for label, lines in report.claim_changes:
+            for line in lines:
+                page.line((f"{label}: ", WARN), line)
+        if report.claim_changes:
             page.blank()
         self._write_answer(report)
         for note in report.notes:
@@ -83,10 +86,13 @@ class SuiteTextWriter:
         page.line((f"{VERDICT_MARKS[style]} {printable(report.headline)}", style), hang=2)
         page.line((count_checks(report), DIM), indent=2, hang=0)
         page.blank()
-        if report.summary.rows:
-            write_summary_rows(page, report.summary.rows)
+        # Next to a counterexample, what the other checks found is only noise.
+        is_brief = report.result.answer is SuiteAnswer.BROKEN and not self.verbose
+        is_brief = is_brief and len(report.summary.rows) > MAX_ROWS_WHEN_BROKEN
+        if rows := [row for row in report.summary.rows if row.style == BAD or not is_brief]:
+            write_summary_rows(page, rows)
             page.blank()
-        for remark in report.summary.remarks:
+        for remark in () if is_brief else report.summary.remarks:
             page.line(remark)
 
     def _write_tables(self, report: SuiteReport, violations: Sequence[SavedViolation]) -> None:

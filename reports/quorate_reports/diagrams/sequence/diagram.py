@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
+from quorate.data.divergence import VersionDivergence
 from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import (
     actor_key,
@@ -108,6 +109,8 @@ class DiagramRow:
     milestones: tuple[str, ...] = ()
     is_last_write: bool = False
     """True if the step precedes the highlighted one, and is the last to change a value that decides the verdict."""
+    is_new: bool = False
+    """True if the model's previous version would not take the step."""
 
 
 @dataclass(frozen=True)
@@ -131,6 +134,8 @@ class MessageArrow:
     handler: str = ""
     """The handler that ignores the message or, if `is_rejected`, whose guard is false for it."""
     is_rejected: bool = False
+    is_deciding: bool = False
+    """True if a new step, the violating step or a last write receives the message. Its fields are all shown."""
 
     @property
     def short_label(self) -> str:
@@ -192,6 +197,7 @@ class SequenceDiagram:
     returns: bool = False
     fault_context: tuple[str, ...] = ()
     """The failing statement, to which the message of a failed step refers, and the values that it reads."""
+    divergence: VersionDivergence | None = None
 
     @property
     def node_lane_count(self) -> int:
@@ -266,6 +272,7 @@ class _DiagramBuilder:
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
             loop=trace.loop,
             returns=trace.returns(),
+            divergence=trace.divergence,
             fault_context=() if trace.fault is None else tuple(map(printable, _fault_context(trace.fault))),
         )
 
@@ -327,6 +334,8 @@ class _DiagramBuilder:
             return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state, lane_values=values)
         lane = self._step_lane(number)
         involved = [value for value in step.arguments.values() if value not in step.bystanders]
+        if self.lane_state.only_observes(number):
+            involved = []
         partners = [] if _has_messages(step) else [self._node_lane(value) for value in involved]
         side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
         implied = [step.received, *(self.lanes[index].name for index in (lane, *partners) if index is not None)]
@@ -334,6 +343,8 @@ class _DiagramBuilder:
         if step.actor:
             arguments = without_actor(arguments, step.actor)
         others = tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane)
+        if not others and step.node in self.node_lanes and not (_has_messages(step) or step.failure or step.title):
+            others = tuple(other for other in self.lane_state.written_lanes(number) if other != lane)
         # The nodes in a titled step, such as a database statement, are usually keys rather than callees.
         is_call = len(others) == 1 and step.node in self.node_lanes and not (step.failure or step.title)
         name = printable(step.full_title or step.action or "?")
@@ -358,6 +369,7 @@ class _DiagramBuilder:
             milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
             is_titled=bool(step.title),
             lane_values=values,
+            is_new=self.trace.is_new_step(number),
             is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )
 
@@ -417,8 +429,13 @@ class _DiagramBuilder:
                 format_value(edge.message),
                 short_fields=label.short_fields,
                 handler="" if response is None else printable(response.handler),
+                is_deciding=edge.end is not None and self._is_deciding(edge.end),
                 is_rejected=response is not None and response.is_rejected,
             )
+
+    def _is_deciding(self, number: int) -> bool:
+        is_marked = self.trace.is_new_step(number) or number in self.lane_state.last_writes
+        return is_marked or self._row_highlight(number) != "plain"
 
     def _arrow_ends(self, edge: MessageEdge) -> tuple[int | None, int | None]:
         """Return the lanes of a message's sender and of its receiver or addressee, each None if unknown."""

@@ -20,6 +20,7 @@ from quorate_reports.diagrams.sequence.shapes import (
 )
 from quorate_reports.diagrams.text_spans import TextSpan, change_spans, variable_spans
 from quorate_reports.text.columns import text_width
+from quorate_reports.text.steps import NEW_STEP_LABEL
 
 MAX_NOTES, NOTE_INDENT = 10, 14
 MAX_STATE_WIDTH = 220
@@ -47,12 +48,17 @@ def step_label(row: DiagramRow, width: float) -> ShapeBlock:
     width -= 10 if frame else 0
     parts = [paragraph(name, width, f"step {row.highlight}"), paragraph(bracket + arguments, width, "soft")]
     label = flow(parts, width, 0, 0)
-    return framed(label, f"box{frame}") if frame else label
+    label = framed(label, f"box{frame}") if frame else label
+    return flow([label, new_step_mark()], width) if row.is_new else label
+
+
+def new_step_mark() -> ShapeBlock:
+    return framed(paragraph(NEW_STEP_LABEL, MAX_STATE_WIDTH, "inverse"), "new-step")
 
 
 def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> ShapeBlock:
     """Return a message's type and fields, and what became of it unless it was simply delivered."""
-    is_shortened = arrow.status == "kept" or text_width(arrow.fields) > MAX_FIELD_CHARS
+    is_shortened = arrow.status == "kept" or (text_width(arrow.fields) > MAX_FIELD_CHARS and not arrow.is_deciding)
     fields = arrow.short_fields if is_shortened else arrow.fields
     parts = [
         paragraph(arrow.tag, width, "message"),

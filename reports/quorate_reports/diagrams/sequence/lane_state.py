@@ -31,6 +31,7 @@ MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
 MAX_DECIDING_WIDTH = 140
 """The limit for a value that decides the verdict and cannot be split."""
+MAX_EDITED_VARIABLES = 2
 
 
 class LaneState:
@@ -40,6 +41,7 @@ class LaneState:
     """
 
     def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
+        trace = _with_edited_cells(trace)
         self._trace, self._view, self._owners = trace, view, owners
         self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
@@ -55,8 +57,11 @@ class LaneState:
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
         for name in set(trace.bound_counters) - {*self._requested, *self._read}:
             self._variables.pop(name, None)
+        self._observed = {name for name, tracked in self._variables.items() if self._is_observers_table(tracked)}
         self._per_node = {
-            name: self._node_groups(tracked) for name, tracked in self._variables.items() if self._is_per_node(tracked)
+            name: self._node_groups(tracked)
+            for name, tracked in self._variables.items()
+            if self._is_per_node(tracked) and name not in self._observed
         }
         for name, tracked in self._variables.items():
             if name not in self._per_node and (party := self._sole_writing_party(tracked)):
@@ -115,7 +120,26 @@ class LaneState:
             for tracked in drawn
         )
 
+    def written_lanes(self, row: int) -> list[int]:
+        """Return the lanes of the nodes whose drawn values change in a row."""
+        owners = (tracked.owner for tracked, _ in self._on_nodes if tracked.changes_at(row))
+        return [self._owners[owner] for owner in dict.fromkeys(owners) if owner in self._nodes]
+
+    def only_observes(self, row: int) -> bool:
+        """Return True if a row only changes a party's table about other nodes."""
+        changed = {name for name, tracked in self._variables.items() if tracked.changes_at(row)}
+        return bool(changed) and changed <= self._observed
+
     # -- the lanes of nodes
+
+    def _is_observers_table(self, tracked: TrackedVariable) -> bool:
+        """Return True for a map between nodes that never act, if only one party writes it."""
+        if not self._is_per_node(tracked) or not self._sole_writing_party(tracked):
+            return False
+        active = {step.node for step in self._trace.steps}
+        passive = [node for node in self._trace.lanes if node not in active]
+        pairs = (pair for value in tracked.history for pair in value["#map"])
+        return all(key in passive and value in (*passive, None) for key, value in pairs)
 
     def _is_per_node(self, tracked: TrackedVariable) -> bool:
         """Return True if a variable is a map whose keys are all nodes, or that holds the state of other actors."""
@@ -226,7 +250,7 @@ class LaneState:
         others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
         # A variable that only faults change is a fault budget, and the faults themselves are drawn.
         rows = [number for number, step in enumerate(self._trace.steps) if step.failure is None]
-        context = [leaf for leaf in others if any(map(leaf.changes_at, rows))]
+        context = [leaf for leaf in others if any(map(leaf.changes_at, rows)) and not self._requested]
         if len(lanes) + len(context) <= MAX_CONTEXT_LANES and all(leaf.width <= MAX_CONTEXT_WIDTH for leaf in context):
             lanes += context
         # A single lane for the time replaces the lanes of all timers.
@@ -251,6 +275,19 @@ class LaneState:
         """Yield the variables that change on clock ticks, if the diagram shows the time instead."""
         ticks = [number for number, step in enumerate(self._trace.steps) if step.is_tick and self._view.clock]
         yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))
+
+
+def _with_edited_cells(trace: Trace) -> Trace:
+    """Also draw the state that an edit changes, and blame the state that disables a missing step."""
+    divergence = trace.divergence
+    if divergence is None or not divergence.names_a_step:
+        return trace
+    if divergence.kind == "missing step":
+        trace = replace(trace, decided_by=(*divergence.cells, *trace.decided_by))
+    if not trace.diagram_variables:
+        return trace
+    names = list(dict.fromkeys(path[0] for path in divergence.cells))[:MAX_EDITED_VARIABLES]
+    return replace(trace, diagram_variables=tuple(dict.fromkeys((*trace.diagram_variables, *names))))
 
 
 def _add_while_room(

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.text_values import blame_mark, drawn_values
+from quorate_reports.text.steps import NEW_STEP_LABEL
 
 ARROW_SYNTAX = {
     "received": "->>",
@@ -105,6 +106,8 @@ class _MermaidWriter:
             label = escape_mermaid(row.short_call + remark)
             yield f"{self._lane_id(row.lane)}{arrow}{self._lane_id(row.callee)}: {label}"
         yield from self._value_notes(number)
+        if row.is_new:
+            yield f"Note over {self._note_lanes(row)}: {NEW_STEP_LABEL}"
         if row.is_last_write:
             yield f"Note over {self._note_lanes(row)}: {LAST_WRITE}"
         for milestone in row.milestones:

@@ -130,7 +130,13 @@ def wrap_text(text: str, columns: int, *, is_prose: bool = False) -> list[str]:
     return [line.rstrip() for line in lines]
 
 
-_BREAKS = (r"(?<=, )(?![^{\[]*[}\]])|(?<= )(?=→|waits for)", r"(?<= )", r"(?<=[=.\[])|(?<=\w\()", r"(?<=_)", r"(?<=.)")
+_BREAKS = (
+    r"(?<=, )(?![^{\[]*[}\]])|(?<= )(?=→|waits for)",
+    r"(?<= )",
+    r"(?<=[=.\[])|(?<=\w\()",
+    r"(?<=_)|(?<=[a-z])(?=[A-Z])",
+    r"(?<=.)",
+)
 """The positions at which a line may break, from the most to the least preferred."""
 
 

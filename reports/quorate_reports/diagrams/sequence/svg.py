@@ -11,6 +11,7 @@ from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import shade_class
 from quorate_reports.diagrams.sequence.layout import MARGIN, MAX_WIDTH, compute_layout
 from quorate_reports.diagrams.sequence.legend import legend
+from quorate_reports.diagrams.sequence.overview_layout import PADDING, PANEL_GAP, overview_panels
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
     Rect,
@@ -25,6 +26,7 @@ from quorate_reports.diagrams.sequence.shapes import (
 )
 from quorate_reports.diagrams.sequence.style import DIAGRAM_CSS
 from quorate_reports.diagrams.text_spans import escape_html
+from quorate_reports.text.values import printable
 
 MIN_WIDTH, MIN_INLINE_WIDTH = 640, 320
 MAX_TITLE_WIDTH = 860
@@ -47,6 +49,17 @@ def sequence_to_inline_svg(diagram: SequenceDiagram, max_width: float = MAX_WIDT
     return _SvgWriter(diagram, max_width, standalone=False).render()
 
 
+def overview_to_inline_svg(diagram: SequenceDiagram) -> str:
+    """Render each panel of a long trace's overview as an SVG of its own, so that a page can wrap them."""
+    images = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" class="{"q witness" if diagram.is_witness else "q"}" role="img" '
+        f'viewBox="-1 -1 {panel.width + 2:.0f} {panel.height + 2:.0f}" xml:space="preserve">'
+        f"<title>Panel {number} of the overview</title>{''.join(_elements(panel.shapes))}</svg>"
+        for number, panel in enumerate(overview_panels(diagram), 1)
+    ]
+    return f"<style>{DIAGRAM_CSS}</style>{''.join(images)}" if images else ""
+
+
 def _elements(shapes: Iterable[Shape]) -> list[str]:
     return [shape.to_svg() for shape in shapes]
 
@@ -57,6 +70,8 @@ class _SvgWriter:
         self.layout = compute_layout(diagram, max_width)
         title_width = min((len(diagram.headline) + 3) * TITLE_CHAR_PX + 2 * MARGIN, MAX_TITLE_WIDTH)
         self.width = max(self.layout.width, max(MIN_WIDTH, title_width) if standalone else MIN_INLINE_WIDTH)
+        self.overview = flow(overview_panels(diagram), MAX_WIDTH, PANEL_GAP) if standalone else ShapeBlock()
+        self.width = max(self.width, self.overview.width + 2 * MARGIN)
         self.text_width = self.width - 2 * MARGIN
         self.bottom = self.layout.row_tops[-1]
 
@@ -64,7 +79,9 @@ class _SvgWriter:
         diagram, names = self.diagram, self._lane_names()
         key = legend(diagram, self.text_width)
         # On a page the legend follows the diagram, so that the diagram starts as high as possible.
-        header = stack([self._title(), key], 10) if self.standalone else ShapeBlock()
+        header = (
+            stack([self._title(), self._divergence(), *self._overview(), key], 10) if self.standalone else ShapeBlock()
+        )
         footer = self._explanation() if self.standalone else key
         top = (header.height + 32 if self.standalone else 8) + names.height + 6
         repeated = names if self.bottom > FOOTER_THRESHOLD else ShapeBlock()
@@ -104,15 +121,38 @@ class _SvgWriter:
         shapes += [Text("sans doc soft", 0, top + 19 * n, line) for n, line in enumerate(doc)]
         return ShapeBlock(self.text_width, top + 19 * len(doc), tuple(shapes))
 
+    def _divergence(self) -> ShapeBlock:
+        """Return the comparison with the previous version, and the edited lines."""
+        divergence = self.diagram.divergence
+        if divergence is None or divergence.kind == "unknown":
+            return ShapeBlock()
+        width = self.text_width - 2 * PADDING
+        summary = wrap_text(printable(divergence.summary), int(width / CHAR_PX), is_prose=True)
+        lines = [stack(paragraph(line, width, "new") for line in summary)]
+        lines += [
+            paragraph(printable(str(line)), width, "bad" if line.is_removed else "good") for line in divergence.lines
+        ]
+        text = stack(lines, 3)
+        size = self.text_width, text.height + 2 * PADDING
+        return ShapeBlock(*size, (Rect("band edit", 0, 0, *size, 6), *text.at(PADDING, PADDING)))
+
+    def _overview(self) -> list[ShapeBlock]:
+        if not self.overview.height:
+            return []
+        heading = Text("sans claim", 0, 22, f"All {len(self.diagram.rows) - 1} steps")
+        return [self.overview, self._reasons(), ShapeBlock(self.text_width, 40, (heading,))]
+
     def _explanation(self) -> ShapeBlock:
         """Return the reasons for the outcome, and the model with its parameters."""
+        return stack([self._reasons(), paragraph(self.diagram.model_call, self.text_width, "soft")], 8)
+
+    def _reasons(self) -> ShapeBlock:
         diagram = self.diagram
         prefix = paragraph("false:" if diagram.is_false and diagram.reasons else "", self.text_width, "new bad")
         indent = prefix.width and prefix.width + CHAR_PX
         lines = (*diagram.fault_context, *diagram.reasons)
         reasons = stack((paragraph(line, self.text_width - indent) for line in lines), 3)
-        explanation = ShapeBlock(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
-        return flow([explanation, paragraph(diagram.model_call, self.text_width, "soft")], 0, line_spacing=8)
+        return ShapeBlock(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
 
     def _lane_names(self) -> ShapeBlock:
         """Return the names of the lanes. A short name is centered on its lane, and a long one extends to the right."""
@@ -124,13 +164,13 @@ class _SvgWriter:
         return ShapeBlock(self.width, height, tuple(shapes))
 
     def _row_bands(self) -> Iterator[Shape]:
-        """Yield the backgrounds of a lasso's cycle, the highlighted row and the rows with a milestone."""
+        """Yield the backgrounds of a lasso's cycle, the highlighted row and the rows with a mark."""
         tops, loop = self.layout.row_tops, self.diagram.loop
         if loop is not None and self.diagram.returns:
             yield Rect("band cycle", 0, tops[loop + 1], self.width, self.bottom - tops[loop + 1])
         for number, row in enumerate(self.diagram.rows):
-            if row.highlight != "plain" or row.milestones:
-                css = "reached" if row.highlight == "plain" else row.highlight
+            if row.highlight != "plain" or row.milestones or row.is_new:
+                css = row.highlight if row.highlight != "plain" else "edit" if row.is_new else "reached"
                 yield Rect(f"band {css}", 0, tops[number] + 1, self.width, tops[number + 1] - tops[number] - 1)
 
     def _lanes(self) -> Iterator[Shape]:

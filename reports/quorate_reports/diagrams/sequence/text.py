@@ -26,8 +26,9 @@ from quorate_reports.diagrams.sequence.text_values import (
 from quorate_reports.diagrams.text_spans import SpanLine, TextSpan, change_spans, variable_spans, wrap_spans
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
+from quorate_reports.text.steps import NEW_STEP_LABEL
 from quorate_reports.text.styled import Segment
-from quorate_reports.text.trace import write_explanation, write_framed_trace
+from quorate_reports.text.trace import write_divergence, write_explanation, write_framed_trace
 from quorate_reports.text.view import StateView
 
 NUMBER_WIDTH = 7
@@ -176,6 +177,8 @@ class _TextDiagramWriter:
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
         lines += [(line, "") for spans in entries for line in wrap_spans(spans, width)]
         lines += [(line, BOLD) for text in row.milestones for line in wrap_spans([(f"◆ {text}", "plain")], width)]
+        if row.is_new:
+            lines += [(line, BOLD) for line in wrap_spans([(NEW_STEP_LABEL, "plain")], width)]
         if row.fails:
             lines += [(line, BAD) for reason in self.diagram.reasons for line in wrap_spans([(reason, "plain")], width)]
         for line, style in lines:
@@ -293,6 +296,7 @@ def write_sequence_report(page: TextPage, trace: Trace, view: StateView | None =
     """Write a standalone report of a trace as a sequence diagram."""
 
     def write_body() -> None:
+        write_divergence(page, trace)
         write_sequence(page, build_diagram(trace, view))
         write_explanation(page, trace)
 

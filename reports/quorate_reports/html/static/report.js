@@ -47,6 +47,7 @@ class Stepper {
     section.querySelector("input[type=search]").addEventListener("input", () => this.filter());
     section.querySelector("[data-only-changed]").addEventListener("change", () => this.filter());
     section.querySelector("[data-copy-state]").addEventListener("click", () => this.copy());
+    section.querySelector(".sequence")?.addEventListener("toggle", () => { this.arrange(); this.mark(); });
     addEventListener("resize", () => { this.arrange(); this.mark(); });
     for (const entry of this.timeline.querySelectorAll("[data-entry]")) {
       entry.addEventListener("click", () => this.show(Number(entry.dataset.entry), true));
@@ -140,6 +141,7 @@ class Stepper {
 
   // Scroll the current step's row into view, unless the reader has moved on to the state below the diagram.
   reveal() {
+    this.section.querySelector(".sequence")?.setAttribute("open", "");
     const split = this.drawing.parentElement;
     split.classList.add("stepping");
     split.style.setProperty("--step-height", `${this.steps[0].parentElement.offsetHeight}px`);
@@ -190,6 +192,7 @@ async function toClipboard(text) {
 }
 
 function followUrlFragment() {
+  document.querySelector("details:target")?.setAttribute("open", "");
   const place = new URLSearchParams(location.hash.slice(1));
   const stepper = steppers.find(({ name }) => name === place.get("p"));
   if (!stepper) return;

@@ -176,7 +176,7 @@ def _library_name(value: Any) -> str | None:
         return value.__name__ if _is_library(value.__name__) else None
     if isinstance(value, WrapperDescriptorType | MethodDescriptorType) and value.__objclass__ in (object, int, str):
         return value.__qualname__
-    if isinstance(value, FunctionType) and value.__module__ is None:
+    if isinstance(value, FunctionType) and not value.__module__:
         # Quorate generated it, in a namespace of its own.
         return None
     if not isinstance(value, type | FunctionType | BuiltinFunctionType) or not _is_library(value.__module__ or ""):

@@ -1,0 +1,242 @@
+"""The search for the step of a counterexample that the previous version of the model would not take, or not omit.
+
+States are compared in the variables that both versions have. The old version keeps its own values for the others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import islice
+from pathlib import Path
+
+from quorate.data.divergence import DivergenceKind, VersionDivergence
+from quorate.data.errors import UsageError
+from quorate.data.optional_step import OptionalStep
+from quorate.data.reasons.trace_notes import is_about_fairness
+from quorate.data.trace import TEMPORAL_KINDS, Data, StatePath, Trace
+from quorate.execution.conditions import condition_holds
+from quorate.execution.divergence.edited_lines import SourceEdit, find_edit
+from quorate.execution.divergence.effects import compare_effects, describe_effects
+from quorate.execution.divergence.versioned_step import VersionedStep, arguments_to_data
+from quorate.execution.fairness_groups import groups_of_steps
+from quorate.language.model import Model, declared_parameters, iter_initial_states
+from quorate.language.state import State, Transition
+from quorate.language.types import NetworkType
+
+MAX_INITIAL_STATES = 10_000
+MAX_GUARD_CHARS = 90
+COUNTEREXAMPLE_KINDS = ("invariant", "step_invariant", "deadlock", "fault", *TEMPORAL_KINDS)
+
+
+@dataclass(frozen=True)
+class OldVersion:
+    """The version to compare with: its `name`, an `adverbial` such as "before this edit", and its loader."""
+
+    name: str
+    adverbial: str
+    load: Callable[[], Model]
+
+
+def with_divergence(trace: Trace, model: Model, old: OldVersion) -> Trace:
+    """Compare a trace of `model` with the old version. If that fails, the divergence gives the reason."""
+    errors: list[str] = []
+    with OptionalStep(f"Not compared with {old.name}", errors.append):
+        divergence = _TraceComparison(trace, model, old).find_divergence()
+        if divergence.names_a_step:
+            # More fairness would only hide the edit.
+            trace = replace(trace, reasons=tuple(text for text in trace.reasons if not is_about_fairness(text)))
+        return replace(trace, divergence=divergence)
+    return replace(trace, divergence=VersionDivergence("unknown", f"{errors[0]}."))
+
+
+def with_divergence_from_base(trace: Trace, model: Model) -> Trace:
+    """Compare the counterexample of a broken variant with its base class. Return any other trace unchanged."""
+    variant = type(model)
+    base = next(cls for cls in variant.__bases__ if issubclass(cls, Model))
+    if not vars(variant).get("expected") or base is Model or trace.kind not in COUNTEREXAMPLE_KINDS:
+        return trace
+
+    def load_base() -> Model:
+        own = {*base._meta.parameters(), *base._meta.node_counts()}
+        shared = {name: param for name, param in declared_parameters(model).items() if name in own}
+        return base(**{name: param.resolve(model._meta.parameters_in_use) for name, param in shared.items()})
+
+    compared = with_divergence(trace, model, OldVersion(base.__name__, f"in the base class {base.__name__}", load_base))
+    # A variant may only choose other parameters or fairness.
+    return trace if compared.divergence is None or compared.divergence.kind == "none" else compared
+
+
+class _TraceComparison:
+    def __init__(self, trace: Trace, new: Model, version: OldVersion) -> None:
+        self.trace, self.new, self.version = trace, new, version
+        self.old = version.load()
+        self.common = [name for name in self.old._meta.variables if name in new._meta.variables]
+        if not self.common:
+            raise UsageError("the versions have no variable in common")
+        self.new_states = [_state_of(new, step.state) for step in trace.steps]
+        self.old_states: list[State] = []
+        """The trace's states in the old version, as far as it can follow them."""
+
+    def find_divergence(self) -> VersionDivergence:
+        start = self._find_start()
+        if start is None:
+            return VersionDivergence(
+                "new step", f"The initial state is new: {self.version.adverbial}, no run started in it.", (0,)
+            )
+        steps = tuple(self._replay(start))
+        missing = list(self._missing_steps()) if len(self.old_states) == len(self.new_states) else []
+        disabled = [(number, step) for number, step in missing if self._in_both(number, step)[1].successor is None]
+        if disabled or (missing and not steps):
+            return replace(self._explain_missing(*(disabled or missing)[0]), steps=steps)
+        if steps:
+            return replace(self._explain_new(steps[0]), steps=steps)
+        return self._compare_property() or VersionDivergence("none", f"No step is new since {self.version.name}.")
+
+    def _find_start(self) -> State | None:
+        states = iter_initial_states(self.old)
+        wanted = self._shared(self.new_states[0])
+        start = next((state for state in islice(states, MAX_INITIAL_STATES) if self._shared(state) == wanted), None)
+        if start is None and next(states, None) is not None:
+            raise UsageError("it has too many initial states")
+        return start
+
+    def _shared(self, state: State | None) -> dict[str, Data]:
+        return {} if state is None else {name: value for name, value in state.to_data().items() if name in self.common}
+
+    # -- steps that only the new version takes
+
+    def _replay(self, start: State) -> Iterator[int]:
+        """Fill `old_states`, and yield the number of each step that the old version would not take."""
+        self.old_states.append(start)
+        for number in range(1, len(self.new_states)):
+            state = self._follow(number)
+            if state is None:
+                yield number
+                try:
+                    state = self.old._interpreter.state_from_data(self._shared(self.new_states[number]))
+                except UsageError:
+                    return
+            self.old_states.append(state)
+        if self.trace.fault is not None and self.trace.property is None:
+            old, _ = self._recorded_step(len(self.new_states))
+            if not any(step.fault for step in old.transitions):
+                yield len(self.new_states)
+
+    def _follow(self, number: int) -> State | None:
+        """Return the old version's state after a step of the trace, or None if it has no such step."""
+        old, _ = self._recorded_step(number)
+        wanted = self._shared(self.new_states[number])
+        # A renamed action is not new.
+        steps = old.transitions if old.action else self.old._interpreter.successors(old.before)
+        return next((step.state for step in steps if self._shared(step.state) == wanted), None)
+
+    def _recorded_step(self, number: int) -> tuple[VersionedStep, VersionedStep]:
+        step = self.trace.steps[number] if number < len(self.trace.steps) else self.trace.failing()
+        assert step is not None
+        return self._versions(number - 1, step.action or "", step.arguments)
+
+    def _versions(self, state: int, name: str, arguments: Mapping[str, Data]) -> tuple[VersionedStep, VersionedStep]:
+        return (
+            VersionedStep(self.old, self.old_states[state], name, arguments),
+            VersionedStep(self.new, self.new_states[state], name, arguments),
+        )
+
+    def _explain_new(self, number: int) -> VersionDivergence:
+        old, new = self._recorded_step(number)
+        edit = find_edit(old.run, new.run, at_end=old.successor is None)
+        if old.successor is None:
+            phrase, cells = _describe_obstacle(old, edit, is_old=True)
+        elif new.successor is None:
+            phrase, cells = "did not fail", ()
+        else:
+            phrase, cells = self._describe_effects(old.successor, new.successor)
+        summary = f"Step {number} is new: {self.version.adverbial}, {new.describe()} {phrase}."
+        return _divergence("new step", summary, edit, cells)
+
+    def _describe_effects(self, old: Transition, new: Transition) -> tuple[str, tuple[StatePath, ...]]:
+        variables = [name for name in self.common if not isinstance(self.new._meta.variables[name], NetworkType)]
+        variables.sort(key=lambda name: (name in self.trace.hidden, name not in self.trace.reads))
+        differences = compare_effects(old, new, variables)
+        return describe_effects(differences), tuple(item.cell for item in differences if item.cell)
+
+    # -- steps that only the old version takes
+
+    def _missing_steps(self) -> Iterator[tuple[int, Transition]]:
+        """Yield each step by which the old version leaves a stall, with the number of the state that it leaves."""
+        trace = self.trace
+        if trace.loop is None and trace.kind not in ("deadlock", "recoverable"):
+            return
+        numbers = range(len(trace.steps) - 1 if trace.loop is None else trace.loop, len(trace.steps))
+        stalled = [self._shared(self.new_states[number]) for number in numbers]
+        for number in numbers:
+            remaining = [self._shared(step.state) for step in self.new._interpreter.successors(self.new_states[number])]
+            for step in self.old._interpreter.successors(self.old_states[number]):
+                # Only a fair step rules out a lasso.
+                is_forced = trace.loop is None or any(groups_of_steps(self.old, [step]))
+                if is_forced and self._shared(step.state) not in (*stalled, *remaining):
+                    yield number, step
+
+    def _in_both(self, number: int, step: Transition) -> tuple[VersionedStep, VersionedStep]:
+        return self._versions(number, step.action, arguments_to_data(step.arguments))
+
+    def _explain_missing(self, number: int, step: Transition) -> VersionDivergence:
+        old, new = self._in_both(number, step)
+        edit = find_edit(old.run, new.run, at_end=new.successor is None)
+        if new.successor is None:
+            phrase, cells = _describe_obstacle(new, edit, is_old=False)
+        else:
+            phrase, cells = self._describe_effects(step, new.successor)
+        where = f"after step {number}" if number else "at the start"
+        continuation = f"{self.version.adverbial}, the run continued with {old.describe()}, which {phrase}"
+        return _divergence("missing step", f"A step is missing {where}: {continuation}.", edit, cells)
+
+    # -- the property
+
+    def _compare_property(self) -> VersionDivergence | None:
+        name = self.trace.property
+        old, new = (
+            next((prop for prop in (*model._meta.model_properties(), *model.model_lemmas()) if prop.name == name), None)
+            for model in (self.old, self.new)
+        )
+        if new is not None and old is None:
+            return VersionDivergence(
+                "property", f"No step is new, but {self.version.adverbial}, {name} was not checked."
+            )
+        if new is None or old is None or old.kind != self.trace.kind or new.is_temporal:
+            return None
+        count = 2 if new.is_step_invariant else 1
+        held = partial(condition_holds, old, *map(self.old._interpreter.at, self.old_states[-count:]))
+        holds = partial(condition_holds, new, *map(self.new._interpreter.at, self.new_states[-count:]))
+        if not held():
+            return None
+        summary = f"No step is new, but {self.version.adverbial}, {name} held after the last one."
+        return _divergence("property", summary, find_edit(held, holds, at_end=True), ())
+
+
+def _state_of(model: Model, data: Mapping[str, Data]) -> State:
+    """Convert a state of a trace, which may also have the history variables of a proof."""
+    return model._interpreter.state_from_data({name: data[name] for name in model._meta.variables if name in data})
+
+
+def _divergence(
+    kind: DivergenceKind, summary: str, edit: SourceEdit, cells: tuple[StatePath, ...]
+) -> VersionDivergence:
+    return VersionDivergence(kind, summary, lines=edit.lines, span=edit.span, cells=cells)
+
+
+def _describe_obstacle(step: VersionedStep, edit: SourceEdit, *, is_old: bool) -> tuple[str, tuple[StatePath, ...]]:
+    """Say why a step has no successor, and return the cells that decide its guard."""
+    attempt = step.attempt()
+    if attempt is None:
+        return "did not exist" if is_old else "no longer exists", ()
+    if attempt.blocked is None:
+        return "failed" if is_old else "now fails", ()
+    span = attempt.span
+    guard = "" if span is None else span.text()
+    helpers = [name for name in edit.functions if f"{name}(" in guard]
+    cause = next(iter(helpers), guard if 0 < len(guard) <= MAX_GUARD_CHARS else "a guard")
+    place = "" if span is None else f" ({Path(span.path).name}:{span.line})"
+    verb = f"{'was' if is_old else 'is now'} {'cut off' if attempt.cut else 'disabled'}"
+    return f"{verb} by {cause}{place}", attempt.blocked.places()

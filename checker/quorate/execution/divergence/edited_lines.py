@@ -1,0 +1,157 @@
+"""The source lines that make two versions of a model take the same step differently.
+
+Both versions run the step under a tracer. A statement counts as edited if one version ran it, and the other entered a
+function of the same name that lacks it. This needs no textual diff, so it also compares a subclass with its base.
+"""
+
+from __future__ import annotations
+
+import ast
+import linecache
+import re
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import Any
+
+from quorate.data.divergence import EditedLine
+from quorate.data.errors import Span
+from quorate.language.source.locations import is_quorate_source, name_span
+from quorate.language.source.parse_cache import parse_file
+
+MAX_LINES_PER_VERSION = 3
+
+
+@dataclass(frozen=True)
+class SourceEdit:
+    """The edited `lines` that a step ran, their place in the new version, and the functions that have them."""
+
+    lines: tuple[EditedLine, ...]
+    span: Span | None
+    functions: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class _RanStatement:
+    """A simple statement, or the condition or iterable of a compound one."""
+
+    path: str
+    qualified_name: str
+    function: ast.FunctionDef
+    node: ast.stmt | ast.expr
+
+
+def find_edit(run_old: Callable[[], object], run_new: Callable[[], object], *, at_end: bool) -> SourceEdit:
+    """Compare the code that two calls run. `at_end` prefers the last edits, which are nearest to a false guard."""
+    old, new = _ran_statements(run_old), _ran_statements(run_new)
+    kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
+    removed = _most_telling(list(_edited_lines(old, new, is_old=True)))[kept]
+    added = _most_telling(list(_edited_lines(new, old, is_old=False)))[kept]
+    lines = tuple(
+        EditedLine(Path(ran.path).name, number, _line_text(ran.path, number), side is removed)
+        for side in (removed, added)
+        for ran, number in side
+    )
+    functions = tuple(ran.function.name for ran, _ in (*removed, *added))
+    spans = [Span(ran.path, number, 0, number, 0) for ran, number in added]
+    # A deletion leaves no line to point at, only its function.
+    spans += [name_span(ran.function, ran.path) for ran in new if ran.function.name in functions or not old]
+    return SourceEdit(lines, next(iter(spans), None), functions)
+
+
+def _most_telling(lines: list[tuple[_RanStatement, int]]) -> list[tuple[_RanStatement, int]]:
+    """If there are too many lines, omit those that only assign a local."""
+    effects = [
+        (ran, number)
+        for ran, number in lines
+        if not (isinstance(ran.node, ast.Assign) and isinstance(ran.node.targets[0], ast.Name))
+    ]
+    return effects if effects and len(lines) > MAX_LINES_PER_VERSION else lines
+
+
+def _edited_lines(
+    own: list[_RanStatement], other: list[_RanStatement], *, is_old: bool
+) -> Iterator[tuple[_RanStatement, int]]:
+    """Yield the statements of `own` that the other version lacks, with the number of each line that differs."""
+    for ran in own:
+        namesakes = {(item.path, item.function) for item in other if item.function.name == ran.function.name}
+        statements = {ast.unparse(node) for _, function in namesakes for node in _statements(function)}
+        source = ast.unparse(ran.node)
+        # An override that stopped before its call of `super()` has not removed what it inherits.
+        is_unreached = all(item.qualified_name != ran.qualified_name for item in other)
+        has_stopped = all(_extends(function) for _, function in namesakes)
+        is_inherited = is_unreached and has_stopped and (is_old or not _extends(ran.function))
+        if not namesakes or is_inherited or source in statements or _only_delegates(ran) or _is_docstring(ran.node):
+            continue
+        texts = {_line_text(path, number) for path, function in namesakes for number in _line_numbers(function)}
+        numbers = [number for number in _line_numbers(ran.node) if _line_text(ran.path, number) not in texts]
+        # The lines that only open or close a long call say nothing.
+        telling = [number for number in numbers if not re.fullmatch(r".*\(|\W+", _line_text(ran.path, number))]
+        yield from ((ran, number) for number in telling or numbers)
+
+
+def _extends(function: ast.FunctionDef) -> bool:
+    return f"super().{function.name}(" in ast.unparse(function)
+
+
+def _only_delegates(ran: _RanStatement) -> bool:
+    """Return True for an override's call of the overridden method with its own arguments."""
+    arguments = ", ".join(argument.arg for argument in ran.function.args.args[1:])
+    return ast.unparse(ran.node).removeprefix("return ") == f"super().{ran.function.name}({arguments})"
+
+
+def _ran_statements(run: Callable[[], object]) -> list[_RanStatement]:
+    statements = []
+    for code, line in _ran_lines(run):
+        function = parse_file(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
+        if function is not None:
+            nodes = [node for node in _statements(function) if line in _line_numbers(node)]
+            # A function that consists of its docstring is entered too.
+            nodes = [*function.body] if len(function.body) == 1 and _is_docstring(function.body[0]) else nodes
+            statements += [_RanStatement(code.co_filename, code.co_qualname, function, node) for node in nodes]
+    return list(dict.fromkeys(statements))
+
+
+def _ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:
+    """Call `run`, and return the lines outside of Quorate that it executes, in order."""
+    lines: dict[tuple[CodeType, int], None] = {}
+
+    def trace(frame: FrameType, event: str, _argument: object) -> Any:
+        if is_quorate_source(frame.f_code.co_filename):
+            return None
+        if frame.f_globals.get("__name__", "").partition(".")[0] in sys.stdlib_module_names:
+            return None
+        if event == "line":
+            lines[frame.f_code, frame.f_lineno] = None
+        return trace
+
+    previous = sys.gettrace()
+    sys.settrace(trace)
+    try:
+        run()
+    finally:
+        sys.settrace(previous)
+    return list(lines)
+
+
+def _statements(function: ast.FunctionDef) -> Iterator[ast.stmt | ast.expr]:
+    for node in ast.walk(function):
+        match node:
+            case ast.If(test=head) | ast.While(test=head) | ast.For(iter=head) | ast.Match(subject=head):
+                yield head
+            case ast.stmt() if not hasattr(node, "body"):
+                yield node
+
+
+def _line_numbers(node: ast.stmt | ast.expr) -> range:
+    return range(node.lineno, (node.end_lineno or node.lineno) + 1)
+
+
+def _line_text(path: str, number: int) -> str:
+    return linecache.getline(path, number).strip()
+
+
+def _is_docstring(node: ast.AST) -> bool:
+    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)

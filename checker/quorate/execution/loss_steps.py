@@ -1,0 +1,27 @@
+"""Recognition of the handlers with which a model loses messages itself, instead of declaring `loss=True`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from quorate.data.nouns import name_words
+from quorate.language.model import Model
+from quorate.language.state import State, Transition
+from quorate.language.types import NetworkType
+
+LOSS_WORDS = frozenset({"lose", "loses", "lost", "loss"})
+DROP_WORDS = frozenset({"drop", "drops", "message", "msg", "packet", "network"})
+
+
+def is_own_loss_step(model: Model, before: State, step: Transition, counters: Collection[str]) -> bool:
+    """Return True if a step only consumes a message and advances `counters`, and its name says that it is lost.
+
+    The effect alone cannot tell a loss from a node that ignores a message, as in `drop_stale_reply`.
+    """
+    words = set(name_words(step.action))
+    is_named = bool(words & LOSS_WORDS) or (words <= DROP_WORDS and "drop" in step.action)
+    is_handler = any(action.name == step.action and action.message is not None for action in model._meta.actions)
+    if not is_named or not is_handler or step.sent or step.state is None:
+        return False
+    others = (name for name, kind in model._meta.variables.items() if not isinstance(kind, NetworkType))
+    return all(name in counters or before[name] == step.state[name] for name in others)
