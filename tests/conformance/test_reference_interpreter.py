@@ -59,8 +59,8 @@ def lively(choose, naive, probe, programs, folder):
         text = programs.Writer(choose).model()
         try:
             pairs.append((text, naive.explore(text, most=60)))
-        except TypeError:
-            # The model adds a list to a tuple or puts one in a set, which the compiler must also reject.
+        except (TypeError, naive.naive_values.UntypedError):
+            # The model is ill-typed, as when it adds a list to a tuple, so the compiler must also reject it.
             with pytest.raises(LoadError):
                 compile_model(probe.load(text, folder)())
     return pairs[-1]

@@ -49,6 +49,9 @@ def compare(worker, monkeypatch, tmp_path_factory):
     """A function that searches a model in all six modes, compares the results, and returns the symmetric node types. It
     limits the depth to what `most` states reach."""
 
+    # A search on disk stores the transient states of a `late=` bound, which changes the meaning of a depth.
+    monkeypatch.setattr("quorate.analyses.check.check._can_skip_transient_states", lambda *_: False)
+
     def all_ways(model, *, keep_going, most):
         names = [prop.name for prop in model.model_properties() if not prop.is_temporal]
         options = {"properties": names, "deadlock": True, "keep_going": keep_going}
