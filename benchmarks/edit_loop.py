@@ -117,6 +117,10 @@ def copy_protocol(folder: Path, other: Path) -> tuple[Installation, Installation
     suite = ours.folder / "quorate.toml"
     suite.write_text(re.sub(r"(?m)^name = .*\n", "", suite.read_text()))
     shutil.copytree(ours.folder, theirs.folder, ignore=shutil.ignore_patterns("*.lock"))
+    # It also lacks design choices and checkpoints, which none of the edits needs.
+    (theirs.folder / suite.name).write_text(re.sub(r"(?s)design_choices = .*?\n\]\n", "", suite.read_text()))
+    history = theirs.folder / "raft_full/history.py"
+    history.write_text(re.sub(r"checkpoint\(.*", "pass", history.read_text().replace("checkpoint, ", "")))
     return ours, theirs
 
 

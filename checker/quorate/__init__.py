@@ -12,6 +12,7 @@ import functools
 from typing import TYPE_CHECKING, Any
 
 from quorate.language.actions import action as action
+from quorate.language.actions import checkpoint as checkpoint
 from quorate.language.actions import init as init
 from quorate.language.actions import receive as receive
 from quorate.language.actions import require as require

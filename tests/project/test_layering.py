@@ -54,7 +54,7 @@ SUITE_RULE = "the checker schedules and judges a suite's checks; the reports cal
 SUITE_INTERFACE = [
     *("run", "result", "checks", "claims", "config", "config_schema", "shipped", "model_facts"),
     *("answer.SuiteAnswer", "baseline.COUNT_FIELDS", "behavior.BehaviorChange", "vacuity.VacuousInvariant"),
-    *("outcome.CheckOutcome", "outcome.outcome_exit_code", "base_comparison.BaseComparison"),
+    *("outcome.CheckOutcome", "outcome.RuleDeparture", "outcome.outcome_exit_code", "base_comparison.BaseComparison"),
 ]
 # The only core files that may name a module of an extension. The first lists the public names.
 TABLES = {

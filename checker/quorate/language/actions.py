@@ -47,6 +47,13 @@ def within(condition: object) -> None:
         raise StepPruned
 
 
+def checkpoint(fact: object = True) -> None:
+    """Split the current step for a proof for any size. Searches ignore it, even if `fact` is false.
+
+    The prover establishes all invariants and `fact` here, and proves the rest of the step from them.
+    """
+
+
 _IGNORE_BOUNDS: ContextVar[bool] = ContextVar("ignore_bounds", default=False)
 
 

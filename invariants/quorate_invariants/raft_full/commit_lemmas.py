@@ -63,7 +63,10 @@ def next_commits_are_least(m: Any) -> bool:
     )
 
 
-@lemma("disk_lags no_log_without_a_winner held_within_term_log leaders_hold_their_disk matched_entries_were_held")
+@lemma(
+    "disk_lags no_log_without_a_winner held_within_term_log leaders_hold_their_disk matched_entries_were_held",
+    "acknowledged_entries_were_held",
+)
 def replicas_held_commits(m: Any) -> bool:
     """The servers that were counted for a commit have held it."""
     return all(c.position < m.held[j][c.term] for c in m.EntryId for j in m.replicas[c])
@@ -72,7 +75,7 @@ def replicas_held_commits(m: Any) -> bool:
 @lemma(
     "disk_lags granted_votes_were_cast counted_votes_were_cast leaders_have_term_log logs_are_prefixes",
     "leaders_hold_their_disk matched_entries_were_held next_commits_are_least quorums_elect_complete_logs",
-    "lost_entries_have_no_quorum",
+    "lost_entries_have_no_quorum acknowledged_entries_were_held",
 )
 def commits_are_never_lost(m: Any) -> bool:
     """No leader commits a lost entry, and no election loses a commit."""

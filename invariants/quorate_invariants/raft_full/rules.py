@@ -190,6 +190,18 @@ def learners_catch_up(old: Any, new: Any) -> bool:
 
 
 @step_invariant
+def promoted_learners_catch_up(old: Any, new: Any) -> bool:
+    """A learner becomes a voter only after it has acknowledged the committed entries (4.2.1)."""
+    return not new.learners or all(
+        j not in new.config[i].learners and old.match_index[i][j] >= old.commit_index[i]
+        for i in new.Server
+        if changes_config(old, new, i)
+        for j in new.Server
+        if j in new.config[i].voters and j in old.config[i].learners
+    )
+
+
+@step_invariant
 def only_voters_campaign(old: Any, new: Any) -> bool:
     """A learner does not campaign, nor does a server that knows that its removal is committed (4.2.1, 4.2.2)."""
     return all(

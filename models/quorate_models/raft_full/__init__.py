@@ -46,6 +46,7 @@ from quorate_models.raft_full.bugs.storage import (
     RestoresOlderSnapshot,
     VotesBeforeSync,
 )
+from quorate_models.raft_full.fallbacks import RulesWithFallbacks
 from quorate_models.raft_full.model import RaftFull
 from quorate_models.raft_full.progress import Progress
 from quorate_models.raft_full.rules import Rules
@@ -108,6 +109,7 @@ __all__ = [
     "RollsBackToCompactedConfig",
     "RollsBackWithoutConflict",
     "Rules",
+    "RulesWithFallbacks",
     "SecondSnapshotLosesConfig",
     "SnapshotDropsConfig",
     "SnapshotDropsOutgoing",

@@ -5,7 +5,7 @@ No step reads these variables, and a search omits them. `quorate_invariants.raft
 
 from __future__ import annotations
 
-from quorate import Bool, History, Int, Map, Option, Record, Set, init
+from quorate import Bool, History, Int, Map, Option, Record, Set, checkpoint, init
 from quorate_invariants.raft_full import proof
 from quorate_invariants.raft_full.terminology import last_entry, precedes, root
 from quorate_models.raft_full.protocol import Protocol, Role
@@ -101,6 +101,9 @@ class ProofHistory(Safety):
 
     def append_entry(self, i, entry):
         """Also record the entry."""
+        if entry.config is None:
+            # This keeps the proof if an edit appends in another step, as for a no-op on election.
+            checkpoint(self.role[i] == Role.LEADER and entry.term == self.current_term[i])
         now = self.current_term[i]
         last = last_entry(self, i)
         new = self.EntryId(term=now, position=len(self.log[i]))

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import fnmatch
-from collections.abc import Mapping
-from dataclasses import KW_ONLY, dataclass, field
+from collections.abc import Iterable, Mapping
+from dataclasses import KW_ONLY, dataclass, field, replace
 from pathlib import Path
-from typing import ClassVar
+from typing import ClassVar, Self
 
 from quorate.analyses.suite.config_schema import PASSING_VERDICTS
 from quorate.analyses.suite.notes import SuiteNotes
@@ -17,6 +17,7 @@ from quorate.language.loading.finder import split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate.language.model import Model
 from quorate.language.params import Constant
+from quorate.language.transform.waivers import without_rules
 
 
 @dataclass(frozen=True)
@@ -55,6 +56,8 @@ class SuiteCheck:
     """The text that distinguishes this check from an otherwise identical one."""
     is_known_violation: bool = False
     """True if a correct model is expected to be violated. `mark_known_violations` sets it."""
+    waived: tuple[str, ...] = ()
+    """The rules of the model that the check omits."""
 
     @property
     def name(self) -> str:
@@ -80,6 +83,9 @@ class SuiteCheck:
     @property
     def command(self) -> str:
         """The shell command that reproduces the check."""
+        if self.waived:
+            # Only a suite can omit a rule.
+            return shell.join_command(["quorate", "test", portable_path(self.origin.suite), "--only", self.label])
         return (
             shell.join_command(["quorate", self.subcommand, self._relative_spec(), *self._options()])
             + self.limit_options
@@ -118,9 +124,16 @@ class SuiteCheck:
         """Return the parameters that a proof sets to `any`, and all value combinations of the others."""
         return (), parse_parameters(model, self.assignments).points
 
+    def without(self, rules: Iterable[str]) -> Self:
+        return replace(self, waived=(*self.waived, *rules))
+
+    def load_class(self) -> type[Model]:
+        """Load the model with its faults, and without the waived rules."""
+        return without_rules(load_with_faults(self.spec, self.faults), self.waived)
+
     def load_instance(self) -> Model:
         """Load the model with its faults and parameters. Raises LoadError, ParameterError or UsageError."""
-        model = load_with_faults(self.spec, self.faults)
+        model = self.load_class()
         _, points = self.expand_parameters(model)
         return model(**points[0])
 

@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, assert_never
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
-from quorate.analyses.suite.claims import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claims import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim, rule_of
 from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.model_facts import describe_model
@@ -103,6 +103,7 @@ class _PropertyClaims:
         return [
             SuiteClaim(check.model, subject, evidence, scope, ASSERTION)
             for subject in assertion_fingerprints(self.source)
+            if rule_of(subject.name) not in check.waived
         ]
 
     def _evidence(self, item: PropertyResult) -> EvidenceKind:

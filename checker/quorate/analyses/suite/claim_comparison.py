@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline import CheckRecord
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim
+from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim, rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -23,7 +23,9 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutc
     counts = outcome.counts
     is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
     lost = find_lost_claims(record, outcome, has_same_states=is_complete and not compared.differences)
-    return replace(compared, lost=lost)
+    # A departure is reported as such, and no update can accept it.
+    departed = {departure.rule for departure in outcome.departures}
+    return replace(compared, lost=tuple(loss for loss in lost if rule_of(loss.subject) not in departed))
 
 
 def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ast
 import hashlib
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -13,6 +15,13 @@ from quorate.data.proof_scope import ParameterRange, ProofScope
 ParameterValue: TypeAlias = int | bool | str
 ASSERTION = "assertion"
 """The kind of a claim about an `assert` in a step."""
+
+
+def rule_of(subject: str) -> str:
+    """Return the name by which a suite waives a claim's subject: an assertion's message, or a property's name."""
+    if match := re.fullmatch(r"""the assertion (['"].*['"]) in \w+""", subject):
+        return str(ast.literal_eval(match[1]))
+    return subject.partition("(")[0]
 
 
 class EvidenceKind(StrEnum):

@@ -191,6 +191,8 @@ def _build_check(mode: str, settings: Mapping[str, Any], origin: CheckOrigin) ->
         "faults": settings.get("faults"),
         "is_big": settings.get("size") == "big",
         "origin": origin,
+        # A check that expects the violation of a rule keeps it.
+        "waived": tuple(rule for rule in origin.notes.waived if rule != settings.get("property")),
     }
     expectation: dict[str, Any] = {
         "properties": settings.get("properties", ()),

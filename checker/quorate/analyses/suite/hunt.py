@@ -16,6 +16,7 @@ from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
+from quorate.language.transform.waivers import without_rules
 
 HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
@@ -55,7 +56,7 @@ class BugHunter:
         from quorate.analyses.hunt.hunt import hunt
         from quorate.compiler.build import ModelBuild
 
-        model = load_with_faults(check.spec, check.faults)
+        model = without_rules(load_with_faults(check.spec, check.faults), check.origin.notes.design_choices)
         free, (point,) = check.expand_parameters(model)
         instance = model(**point)
         result = hunt(

@@ -10,17 +10,19 @@ from typing import Any
 from quorate.analyses.suite.config_schema import as_list
 from quorate.data.errors import UsageError, did_you_mean
 
-NOTE_KEYS = ("titles", "assumptions", "not_checked")
+NOTE_KEYS = ("titles", "assumptions", "not_checked", "design_choices", "waived")
 
 
 @dataclass(frozen=True)
 class SuiteNotes:
     """A suite author's notes: the display `titles` of highlighted properties, the main `assumptions` of the models,
-    and what is `not_checked`."""
+    what is `not_checked`, the rules that are `design_choices`, and those of them that are `waived`."""
 
     titles: Mapping[str, str] = field(default_factory=dict)
     assumptions: tuple[str, ...] = ()
     not_checked: tuple[str, ...] = ()
+    design_choices: tuple[str, ...] = ()
+    waived: tuple[str, ...] = ()
 
 
 def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> SuiteNotes:
@@ -33,7 +35,17 @@ def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> Su
         if name not in highlight:
             hint = did_you_mean(name, highlight) or "add it to `highlight`"
             raise UsageError(f"{path}: {name} has a title, but is not highlighted", hint=hint)
-    return SuiteNotes(titles, _parse_phrases(path, data, "assumptions"), _parse_phrases(path, data, "not_checked"))
+    notes = SuiteNotes(titles, **{key: _parse_phrases(path, data, key) for key in NOTE_KEYS if key != "titles"})
+    for rule in notes.design_choices:
+        if rule in highlight:
+            raise UsageError(
+                f"{path}: {rule} is highlighted, so it cannot be a design choice", hint="list it only once"
+            )
+    for rule in notes.waived:
+        if rule not in notes.design_choices:
+            hint = did_you_mean(rule, notes.design_choices) or "only the rules in `design_choices` can be waived"
+            raise UsageError(f'{path}: "{rule}" is waived, but is not a design choice', hint=hint)
+    return notes
 
 
 def _parse_phrases(path: Path, data: Mapping[str, Any], key: str) -> tuple[str, ...]:

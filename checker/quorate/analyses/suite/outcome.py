@@ -61,6 +61,14 @@ class BaselineChanges:
 
 
 @dataclass(frozen=True)
+class RuleDeparture:
+    """An execution that violates a `rule` which the suite marks as a design choice."""
+
+    rule: str
+    trace: Trace
+
+
+@dataclass(frozen=True)
 class CheckOutcome:
     """The result of running one check. `result` is that of its engine, unless the check is a replay or did not run."""
 
@@ -88,6 +96,8 @@ class CheckOutcome:
     lost: tuple[LostClaim, ...] = ()
     """The claims of the baseline that the check no longer makes. An update lists them as `accepted` instead."""
     accepted: tuple[LostClaim, ...] = ()
+    departures: tuple[RuleDeparture, ...] = ()
+    """The design choices that the model violates. The other fields describe a run without them."""
     has_further_violation: bool = False
     """True if `counterexample` is an unexpected violation that was found beside the expected one."""
     is_interrupted: bool = False
@@ -112,13 +122,20 @@ class CheckOutcome:
 
     @property
     def is_as_expected(self) -> bool:
-        return not self.problems and not self.differences and not self.lost
+        return not self.problems and not self.differences and not self.lost and not self.departures
+
+    @property
+    def last_check(self) -> SuiteCheck:
+        """The check as it last ran, without the rules that the model departs from."""
+        return self.check.without(departure.rule for departure in self.departures)
 
     @property
     def label(self) -> str:
         """The verdict, with its relation to the expectation and the baseline."""
         if self.is_as_expected:
             return "violated as expected" if self.verdict == "violated" else self.verdict
+        if self.departures and not self.problems:
+            return f"{self.verdict}, departs from a rule"
         return self.verdict if self.problems else f"{self.verdict}, baseline differs"
 
     @property
@@ -247,6 +264,9 @@ def _unmet_expectations(
         names = [item.name for item in result.properties if item.verdict == result.verdict]
         needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
         problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
+    if isinstance(result, CheckResult) and isinstance(result.verdict, Vacuous) and problems and result.cuts:
+        bounds = dict.fromkeys(cut.condition for cut in result.cuts)
+        problems.append(f"if an edit needs more room, raise a bound that pruned this search: {'; '.join(bounds)}")
     if check.violates is not None and trace is not None and not _violates_as_expected(check, trace, result.properties):
         hint = did_you_mean(check.violates, [violation_name(trace), *(item.name for item in result.properties)])
         problems.append(f"expected a violation of {check.violates}, but found {violated}{f'; {hint}' if hint else ''}")

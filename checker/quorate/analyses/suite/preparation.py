@@ -10,6 +10,7 @@ from pathlib import Path
 from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.config_schema import format_parameter
+from quorate.analyses.suite.design_choices import validate_design_choices
 from quorate.analyses.suite.known_violations import mark_known_violations
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.host.files import portable_path
@@ -25,6 +26,7 @@ def prepare_suite(suite: Suite) -> Suite:
     checks = disambiguate_names([point for check, points in pairs for point in points or [check]])
     suite = replace(suite, checks=tuple(checks), unloadable=tuple(check for check, points in pairs if not points))
     validate_highlights(suite.checks)
+    validate_design_choices(suite.checks)
     return mark_known_violations(suite)
 
 

@@ -9,9 +9,10 @@ from typing import Self
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.base_comparison import BaseComparison
 from quorate.analyses.suite.behavior import BehaviorChange
+from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
+from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture, outcome_exit_code
 from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.errors import Exit, UsageError
 from quorate.data.renderer_hook import Renderable
@@ -62,6 +63,15 @@ class SuiteResult(Renderable):
     def lost_claims(self) -> tuple[LostClaim, ...]:
         """The ways in which the run claims less than its baselines."""
         return (*self.removed, *(loss for outcome in self.outcomes for loss in outcome.lost))
+
+    @property
+    def departures(self) -> list[tuple[SuiteCheck, RuleDeparture]]:
+        """For each design choice that a model violates, the shortest trace and the check that found it."""
+        found = [(outcome.check, departure) for outcome in self.outcomes for departure in outcome.departures]
+        by_rule: dict[str, tuple[SuiteCheck, RuleDeparture]] = {}
+        for check, departure in sorted(found, key=lambda pair: len(pair[1].trace)):
+            by_rule.setdefault(departure.rule, (check, departure))
+        return list(by_rule.values())
 
     @property
     def exit_code(self) -> Exit:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -74,6 +75,8 @@ class SuiteBaselines:
             return replace(
                 result, notes=(*result.notes, f"the baseline was not updated, because the answer is {result.answer}")
             )
+        if result.departures:
+            return replace(result, notes=(*result.notes, "the baseline was not updated", _waiver_advice(result)))
         updates = []
         for suite in self.suites:
             outcomes = [outcome for outcome in result.outcomes if outcome.check.origin.suite == suite.path]
@@ -110,10 +113,18 @@ class SuiteBaselines:
             )
         if result.new:
             yield describe_note(ChecksNotInBaseline(len(result.new)))
-        if result.exit_code != Exit.HOLDS:
+        if result.departures and not result.is_partial:
+            yield _waiver_advice(result)
+        elif result.exit_code != Exit.HOLDS:
             # A check that --only left out, such as the proof, might reject the change.
             yield (
                 "run the whole suite before you accept the change"
                 if result.is_partial
                 else describe_note(BaselineDiffers())
             )
+
+
+def _waiver_advice(result: SuiteResult) -> str:
+    rules = dict.fromkeys(rule for check, item in result.departures for rule in (*check.origin.notes.waived, item.rule))
+    line = f"waived = {json.dumps(list(rules), ensure_ascii=False)}"
+    return f"if the departure is intended, write this below `design_choices` in the suite: {line}"

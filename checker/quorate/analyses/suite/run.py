@@ -117,8 +117,8 @@ def run_suite(
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
             result = replace(result, base=compare_with_base(base, suites, outcomes))
-        # Next to a counterexample, changes of behavior are only noise.
-        if explain_changes and result.answer is not SuiteAnswer.BROKEN:
+        # Next to a counterexample or a departure, changes of behavior are only noise.
+        if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed
             result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
         if not patterns:

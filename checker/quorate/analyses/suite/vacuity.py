@@ -14,7 +14,6 @@ from quorate.analyses.suite.known_violations import checks_of_correct_models
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, QuorateError
 from quorate.host.cache import default_cache_dir
-from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.property_selection import select_properties, with_selected_lemmas
 from quorate.language.model import Model, user_classes
@@ -100,7 +99,7 @@ def _find_in_suite(
 
 
 def _configure(check: PropertyCheck) -> _CheckConfiguration:
-    model_class = load_with_faults(check.spec, check.faults)
+    model_class = check.load_class()
     unbounded, points = check.expand_parameters(model_class)
     model = with_selected_lemmas(model_class(**points[0]), check.properties)
     classes = user_classes(find_model(check.spec))

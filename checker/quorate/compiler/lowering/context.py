@@ -98,6 +98,9 @@ class LoweringContext:
         self.sites.append(site)
         return len(self.shared.sites) + len(self.sites) - 1
 
+    def site_kind(self, site: int) -> str:
+        return self.sites[site - len(self.shared.sites)].kind
+
     def new_label(self) -> int:
         self.label_count += 1
         return self.label_count

@@ -8,11 +8,13 @@ from contextlib import suppress
 from types import FunctionType
 
 from quorate.compiler import builtin_hints, ir
+from quorate.compiler.checkpoints import CHECKPOINT, checkpoint_guard
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import walk_ir, write_set
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.assignments import lower_assign, lower_augmented_assign, split_assign
 from quorate.compiler.lowering.calls import lower_call, resolve_callee
+from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.collections import check_iteration_order
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
@@ -25,7 +27,7 @@ from quorate.compiler.lowering.unions import narrow_types
 from quorate.compiler.lowering.values import hoist
 from quorate.compiler.lowering.versions import hoist_new_versions
 from quorate.compiler.source import assigned_names
-from quorate.language.actions import require, within
+from quorate.language.actions import checkpoint, require, within
 from quorate.language.display_hints import DISPLAY_FUNCTIONS
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.history.erasure import is_history_block
@@ -151,6 +153,8 @@ def _lower_call_statement(ctx: LoweringContext, node: ast.Call) -> list[ir.State
     callee = resolve_callee(ctx, node)
     if isinstance(callee, StaticValue) and callee.value in (require, within):
         return _lower_guard(ctx, callee.value.__name__, node)
+    if isinstance(callee, StaticValue) and callee.value is checkpoint:
+        return [_lower_checkpoint(ctx, node)]
     if isinstance(callee, StaticValue) and callee.value in DISPLAY_FUNCTIONS:
         return _lower_title(ctx, node)
     if isinstance(callee, StaticValue) and isinstance(callee.value, Property):
@@ -184,6 +188,15 @@ def _lower_guard(ctx: LoweringContext, kind: str, node: ast.Call) -> list[ir.Sta
     return [guard]
 
 
+def _lower_checkpoint(ctx: LoweringContext, node: ast.Call) -> ir.Guard:
+    if len(node.args) > 1 or node.keywords:
+        raise ctx.error("Q210", "checkpoint takes at most one condition", node, "join the conditions with `and`")
+    if ctx.pure:
+        raise ctx.error("Q504", "checkpoint is allowed only in an action", node)
+    fact = lower_condition(ctx, node.args[0]) if node.args else ir.Const(BOOL, True)
+    return checkpoint_guard(fact, ctx.new_site(CHECKPOINT, node, is_written=False))
+
+
 def _lower_title(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:
     """Lower `title(...)`. Only Python formats step titles, but the arguments are evaluated to raise the same
     errors."""
@@ -212,7 +225,8 @@ def _lower_history_block(ctx: LoweringContext, node: ast.If) -> list[ir.Statemen
             body = lower_block(ctx, [statement])
             written = (ctx.shared.variables[index] for index in sorted(write_set(body)))
             effects = [f"change {name}" for name in written if not ctx.model._declared[name]._is_history]
-            effects += [f"use `{part.kind}`" for part in walk_ir(body) if isinstance(part, ir.Guard)]
+            guards = [part for part in walk_ir(body) if isinstance(part, ir.Guard)]
+            effects += [f"use `{guard.kind}`" for guard in guards if ctx.site_kind(guard.site) != CHECKPOINT]
             if effects:
                 hint = "call a helper with ordinary effects in a statement of its own, outside the history update"
                 ctx.record_error(ctx.error("Q508", f"a history update cannot {effects[0]}", statement, hint))

@@ -5,6 +5,7 @@ States are compared in the variables that both versions have. The old version ke
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
@@ -63,7 +64,7 @@ def with_divergence_from_base(trace: Trace, model: Model) -> Trace:
         shared = {name: param for name, param in declared_parameters(model).items() if name in own}
         return base(**{name: param.resolve(model._meta.parameters_in_use) for name, param in shared.items()})
 
-    compared = with_divergence(trace, model, OldVersion(base.__name__, f"in the base class {base.__name__}", load_base))
+    compared = with_divergence(trace, model, OldVersion(base.__name__, f"in the unchanged {base.__name__}", load_base))
     # A variant may only choose other parameters or fairness.
     return trace if compared.divergence is None or compared.divergence.kind == "none" else compared
 
@@ -152,8 +153,13 @@ class _TraceComparison:
             phrase, cells = "did not fail", ()
         else:
             phrase, cells = self._describe_effects(old.successor, new.successor)
+        cells = cells or self._variables_in(edit)
         summary = f"Step {number} is new: {self.version.adverbial}, {new.describe()} {phrase}."
         return _divergence("new step", summary, edit, cells)
+
+    def _variables_in(self, edit: SourceEdit) -> tuple[StatePath, ...]:
+        names = re.findall(r"\bself\.(\w+)", " ".join(line.text for line in reversed(edit.lines)))
+        return tuple((name,) for name in dict.fromkeys(names) if name in self.new._meta.variables)
 
     def _describe_effects(self, old: Transition, new: Transition) -> tuple[str, tuple[StatePath, ...]]:
         variables = [name for name in self.common if not isinstance(self.new._meta.variables[name], NetworkType)]
@@ -236,7 +242,8 @@ def _describe_obstacle(step: VersionedStep, edit: SourceEdit, *, is_old: bool) -
     span = attempt.span
     guard = "" if span is None else span.text()
     helpers = [name for name in edit.functions if f"{name}(" in guard]
-    cause = next(iter(helpers), guard if 0 < len(guard) <= MAX_GUARD_CHARS else "a guard")
+    conditions = guard, f"the guard {attempt.blocked.text}"
+    cause = next(iter(helpers), next((text for text in conditions if 0 < len(text) <= MAX_GUARD_CHARS), "a guard"))
     place = "" if span is None else f" ({Path(span.path).name}:{span.line})"
     verb = f"{'was' if is_old else 'is now'} {'cut off' if attempt.cut else 'disabled'}"
     return f"{verb} by {cause}{place}", attempt.blocked.places()

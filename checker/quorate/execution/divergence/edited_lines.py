@@ -42,6 +42,11 @@ class _RanStatement:
     function: ast.FunctionDef
     node: ast.stmt | ast.expr
 
+    @property
+    def name(self) -> tuple[str, bool]:
+        """The function's name, and whether it is a method."""
+        return self.function.name, "." in self.qualified_name
+
 
 def find_edit(run_old: Callable[[], object], run_new: Callable[[], object], *, at_end: bool) -> SourceEdit:
     """Compare the code that two calls run. `at_end` prefers the last edits, which are nearest to a false guard."""
@@ -75,8 +80,11 @@ def _edited_lines(
     own: list[_RanStatement], other: list[_RanStatement], *, is_old: bool
 ) -> Iterator[tuple[_RanStatement, int]]:
     """Yield the statements of `own` that the other version lacks, with the number of each line that differs."""
+    if not other:
+        # Only this version has the action.
+        yield from ((ran, ran.node.lineno) for ran in own if ran.function is own[0].function)
     for ran in own:
-        namesakes = {(item.path, item.function) for item in other if item.function.name == ran.function.name}
+        namesakes = {(item.path, item.function) for item in other if item.name == ran.name}
         statements = {ast.unparse(node) for _, function in namesakes for node in _statements(function)}
         source = ast.unparse(ran.node)
         # An override that stopped before its call of `super()` has not removed what it inherits.

@@ -47,12 +47,12 @@ def _compare_cells(path: StatePath, old: Any, new: Any) -> Iterator[EffectDiffer
         return
     name = path[0] + "".join(f"[{key}]" for key in path[1:])
     if max(len(show_value(old)), len(show_value(new))) <= MAX_VALUE_CHARS:
-        yield EffectDifference(f"left {name} = {show_value(old)} instead of {show_value(new)}", path)
+        yield EffectDifference(f"left {name} = {show_value(old)} (now {show_value(new)})", path)
     elif isinstance(old, SeqValue) and isinstance(new, SeqValue) and len(old) == len(new):
         for index, (before, after) in enumerate(zip(old, new, strict=True)):
             yield from _compare_cells((*path, str(index)), before, after)
     elif isinstance(old, SeqValue) and isinstance(new, SeqValue):
-        yield EffectDifference(f"left len({name}) = {len(old)} instead of {len(new)}", path)
+        yield EffectDifference(f"left len({name}) = {len(old)} (now {len(new)})", path)
     else:
         yield EffectDifference(f"left another value in {name}", path)
 
@@ -64,9 +64,9 @@ def _compare_sends(old: Sequence[Any], new: Sequence[Any]) -> Iterator[str]:
         before, after = _fields(only_old[0]), _fields(only_new[0])
         was = join_names([field for field in before if field not in after]) or "fewer fields"
         now = join_names([field for field in after if field not in before])
-        yield f"sent {_tag(only_old[0])} with {was}" + (f" instead of {now}" if now else "")
+        yield f"sent {_tag(only_old[0])} with {was}" + (f" (now {now})" if now else "")
     elif only_old:
-        yield f"sent {_tag(only_old[0])}" + (f" instead of {_tag(only_new[0])}" if only_new else " instead of nothing")
+        yield f"sent {_tag(only_old[0])}" + (f" (now {_tag(only_new[0])})" if only_new else " (now nothing)")
     elif only_new:
         yield f"did not send {show_value(only_new[0])}"
 

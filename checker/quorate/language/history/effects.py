@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from types import FunctionType
 from typing import Any
 
-from quorate.language.actions import require, within
+from quorate.language.actions import checkpoint, require, within
 from quorate.language.call_graph import CallGraph, function_tree
 from quorate.language.declarations import Declaration
 from quorate.language.display_hints import DISPLAY_FUNCTIONS
@@ -66,7 +66,8 @@ class EffectAnalysis:
         self.variables: dict[str, Declaration] = {
             name: declared for name, declared in model._declarations(Declaration).items() if declared.is_variable
         }
-        self._effects: dict[FunctionType, StepEffect] = {}
+        # Only proofs need a checkpoint, so it is erased with the history.
+        self._effects: dict[object, StepEffect] = {checkpoint: StepEffect.HISTORY}
 
     def of_function(self, function: FunctionType) -> StepEffect:
         if function not in self._effects:

@@ -17,7 +17,7 @@ from quorate.data.errors import LoadError
 from quorate.host.git import export_revision, repository_root
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import split_spec
-from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES, find_spec_after
+from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES, find_spec_after, loading_in
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -74,7 +74,7 @@ def _load_copy(spec: str, faults: FaultBudgets | None, root: Path, tree: Path) -
     cwd = Path.cwd().resolve()
     if cwd.is_relative_to(root):
         # If that fails, the model may need a file that git does not track.
-        with contextlib.suppress(LoadError, FileNotFoundError), contextlib.chdir(tree / cwd.relative_to(root)):
+        with contextlib.suppress(LoadError, FileNotFoundError), loading_in(tree / cwd.relative_to(root)):
             return load_with_faults(spec, faults)
     return load_with_faults(spec, faults)
 

@@ -16,6 +16,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from importlib.machinery import ModuleSpec, NamespaceLoader, SourceFileLoader
 from importlib.util import decode_source, resolve_name, spec_from_file_location
@@ -41,6 +42,7 @@ _import_names: dict[str, None] = {}
 """Every name that a user module has had in `sys.modules`. It spares each load a scan of all modules."""
 _scanned_names: set[str] = set()
 """The names in `sys.modules` that have already been considered for `_import_names`."""
+_uses_absolute_names = ContextVar("uses_absolute_names", default=False)
 
 
 @dataclass(frozen=True)
@@ -87,6 +89,17 @@ def load_file(path: Path) -> ModuleType:
     with SourceImporter(str(resolved.parent)) as imports:
         imports.import_enclosing_packages(resolved)
         return imports.load_module_at(resolved, str(path))
+
+
+@contextlib.contextmanager
+def loading_in(folder: Path) -> Iterator[None]:
+    """Change the working directory for a load. Files keep absolute names, which cannot clash with those of the user."""
+    token = _uses_absolute_names.set(True)
+    try:
+        with contextlib.chdir(folder):
+            yield
+    finally:
+        _uses_absolute_names.reset(token)
 
 
 def _resolve_path(path: Path) -> Path:
@@ -305,7 +318,8 @@ class _PathKeyedLoader(SourceFileLoader):
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         self.importer.temporary_names.append(spec.name)
         cwd = Path.cwd()
-        filename = self.resolved_path.relative_to(cwd) if self.resolved_path.is_relative_to(cwd) else self.resolved_path
+        is_relative = self.resolved_path.is_relative_to(cwd) and not _uses_absolute_names.get()
+        filename = self.resolved_path.relative_to(cwd) if is_relative else self.resolved_path
         return self.importer.get_or_create_module(self.resolved_path, str(filename))
 
     def exec_module(self, module: ModuleType) -> None:

@@ -85,6 +85,9 @@ def _error_annotations(report: SuiteReport) -> Iterator[str]:
         title += f", and {pluralize(len(others), 'more check')}" if others else ""
         span = _edited_span(trace) or outcome.error_span or _locate(outcome)
         yield annotation("error", "\n".join(filter(None, lines)), title=title, span=span)
+    for check, departure in report.result.departures:
+        message = f'{check.label} departs from the rule "{departure.rule}"'
+        yield annotation("error", message, title="Departure from a design choice", span=_edited_span(departure.trace))
     yield from (_change_annotation("error", change) for change in report.result.changes if not change.is_accepted)
 
 
@@ -116,6 +119,8 @@ def _unexpected_diagrams(report: SuiteReport) -> Iterator[tuple[str, Trace]]:
     for outcome in report.failures:
         if outcome.counterexample is not None:
             yield _with_heading(_failure_kind(outcome), outcome, outcome.counterexample)
+    for _, departure in report.result.departures:
+        yield f"**Departure**: {escape_markdown(departure.rule)}", departure.trace
     for change in report.result.changes:
         for heading, trace in change.executions:
             yield f"**{heading}** ({code_span(change.checks[0].check.label)})", trace

@@ -23,6 +23,10 @@ def format_suite_headline(result: SuiteResult) -> str:
     answer = result.answer.capitalize() + (" (partial run)" if result.is_partial else "")
     if not _is_weaker(result):
         return printable(f"{answer}: {_reason(result)}")
+    if result.departures:
+        rules = [f'"{departure.rule}"' for _, departure in result.departures]
+        lost = ", and claims were lost" if result.lost_claims else ""
+        return printable(f"{answer}, but departs from the rule{'s' if rules[1:] else ''} {join_names(rules)}{lost}")
     losses = describe_losses(result.lost_claims, with_checks=False)
     if len(losses) > MAX_NAMED_LOSSES:
         losses[MAX_NAMED_LOSSES:] = [f"and {len(losses) - MAX_NAMED_LOSSES} more"]
@@ -36,7 +40,7 @@ def headline_style(result: SuiteResult) -> str:
 
 
 def _is_weaker(result: SuiteResult) -> bool:
-    return result.answer is SuiteAnswer.VERIFIED and bool(result.lost_claims)
+    return result.answer is SuiteAnswer.VERIFIED and bool(result.lost_claims or result.departures)
 
 
 def _reason(result: SuiteResult) -> str:

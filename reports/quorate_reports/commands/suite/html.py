@@ -122,6 +122,7 @@ def render_suite_page(report: SuiteReport) -> str:
         notes=[printable(note) for note in report.notes],
         claim_changes=report.claim_changes,
         failures=failures,
+        departures=[(printable(item.rule), _figure(item.trace)) for _, item in report.result.departures],
         changes=changes,
         known_violations=known,
         variants=variants,

@@ -44,8 +44,8 @@ def _element_name(outcome: CheckOutcome) -> str | None:
 
 
 def _details(outcome: CheckOutcome) -> str:
-    trace = outcome.counterexample
-    steps = trace_to_text(trace) if trace is not None and outcome.problems else None
+    traces = [outcome.counterexample] if outcome.problems else [item.trace for item in outcome.departures]
+    steps = "\n".join(trace_to_text(trace) for trace in traces if trace is not None)
     return "\n".join(
         filter(None, [*list_findings(outcome), outcome.error, steps, f"reproduce: {outcome.check.command}"])
     )

@@ -113,7 +113,14 @@ def list_findings(outcome: CheckOutcome, *, with_differences: bool = True) -> tu
     if not with_differences or (outcome.problems and outcome.counterexample is not None):
         return (*outcome.problems, *notes)
     losses = [f"lost: {line}" for line in describe_losses(outcome.lost, with_checks=False)]
-    return (*outcome.problems, *losses, *notes, *(f"baseline: {difference}" for difference in outcome.differences))
+    departures = [f'departs from the rule "{departure.rule}"' for departure in outcome.departures]
+    return (
+        *outcome.problems,
+        *departures,
+        *losses,
+        *notes,
+        *(f"baseline: {difference}" for difference in outcome.differences),
+    )
 
 
 def report_to_data(report: SuiteReport) -> dict[str, Any]:
@@ -173,6 +180,8 @@ def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
         "claims": [
             _claim_to_data(claim) for claim in outcome.claims if claim.evidence.is_decided and claim.kind != ASSERTION
         ],
+        "departures": [{"rule": item.rule, "trace": trace_to_data(item.trace)} for item in outcome.departures],
+        "waived": list(outcome.check.waived),
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "upgrade_note": outcome.upgrade_note,
@@ -199,8 +208,10 @@ def count_checks(report: SuiteReport) -> str:
     parts = [f"{failed} of {checks} not as expected" if failed else f"{checks} as expected"]
     if unfinished := sum(outcome.is_interrupted for outcome in report.outcomes):
         parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
-    if changed := sum(not outcome.is_as_expected and not outcome.problems for outcome in finished):
+    if changed := sum(bool(outcome.differences or outcome.lost) and not outcome.problems for outcome in finished):
         parts.append(f"{changed} different from the baseline")
+    if departing := sum(bool(outcome.departures) for outcome in finished):
+        parts.append(f"{departing} repeated without a design choice")
     if sampled := sum(outcome.is_sampled for outcome in finished):
         parts.append(f"{sampled} only sampled")
     if reused := sum(outcome.is_reused for outcome in finished):

@@ -62,6 +62,8 @@ def summarize(
             remarks.append(f"Known violation{'s' if violations[1:] else ''}{where}: {'; '.join(violations)}")
         if scenarios := _bounded_scenarios(own):
             remarks.append(f"Forbidden within the bounds{where}: {', '.join(dict.fromkeys(scenarios))}")
+        if waived := dict.fromkeys(rule for check in suite.checks for rule in check.origin.notes.waived):
+            remarks.append(f"Waived{where}: {'; '.join(waived)}")
         if topics := _not_checked(correct):
             remarks.append(f"Not checked{where}: {', '.join(topics)}")
     return RunSummary(tuple(rows), tuple(map(printable, [*remarks, *_count_variants(outcomes)])))

@@ -13,13 +13,12 @@ from pathlib import Path
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
-from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.execution.trace_files.trace_model_lookup import trace_source
-from quorate.language.loading.fault_budgets import load_with_faults
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces
@@ -64,6 +63,8 @@ class SuiteTextWriter:
             # `quorate show` opens the newest trace.
             with suppress(OSError):
                 os.utime(path)
+        for check, departure in report.result.departures:
+            self._write_departure(check, departure, with_trace=not report.failures)
         for change in report.result.changes:
             self._write_change(change)
         if self.verbose:
@@ -131,7 +132,7 @@ class SuiteTextWriter:
         check = outcome.check
         if outcome.counterexample is None or isinstance(check, ReplayCheck):
             return ()
-        return self._save_trace(check, outcome.counterexample, self._folder_name(check), with_graph=True)
+        return self._save_trace(outcome.last_check, outcome.counterexample, self._folder_name(check), with_graph=True)
 
     def _write_failure_block(self, outcome: CheckOutcome, *, with_trace: bool) -> None:
         page = self.page
@@ -169,7 +170,19 @@ class SuiteTextWriter:
             )
             for path in (path for path in paths if path.suffix == ".svg"):
                 page.verbatim(f"saved {path}", indent=4)
-        page.line(("reproduce: ", DIM), check.command, indent=4, wraps=False)
+        page.line(("reproduce: ", DIM), outcome.last_check.command, indent=4, wraps=False)
+
+    def _write_departure(self, check: SuiteCheck, departure: RuleDeparture, *, with_trace: bool) -> None:
+        page = self.page
+        page.line(("departure: ", WARN), printable(f'"{departure.rule}", in {check.label}'), wraps=False)
+        if with_trace:
+            page.blank()
+            write_trace(page, departure.trace)
+            page.blank()
+            folder = sanitize_file_name(f"departure-{departure.rule}")
+            for path in self._save_trace(check, departure.trace, folder, with_graph=False):
+                page.verbatim(f"saved {path}", indent=4)
+            page.blank()
 
     def _write_change(self, change: BehaviorChange) -> None:
         page = self.page
@@ -245,7 +258,7 @@ class SuiteTextWriter:
         folder = self.folder / name
         paths: tuple[Path, ...] = ()
         with OptionalStep(f"the trace cannot be saved in {folder}", self.report_error):
-            model = load_with_faults(check.spec, check.faults) if with_graph else None
+            model = check.load_class() if with_graph else None
             source = trace_source(check.model, check.faults)
             paths, failure = try_save_traces([trace], folder, check.command, source, model)
             if failure is not None:

@@ -284,9 +284,10 @@ def _with_edited_cells(trace: Trace) -> Trace:
         return trace
     if divergence.kind == "missing step":
         trace = replace(trace, decided_by=(*divergence.cells, *trace.decided_by))
-    if not trace.diagram_variables:
-        return trace
     names = list(dict.fromkeys(path[0] for path in divergence.cells))[:MAX_EDITED_VARIABLES]
+    if not trace.diagram_variables:
+        # A failed assertion has no property whose variables could be drawn.
+        return replace(trace, reads=trace.reads or tuple(names))
     return replace(trace, diagram_variables=tuple(dict.fromkeys((*trace.diagram_variables, *names))))
 
 

@@ -37,7 +37,8 @@ def _turning_points(diagram: SequenceDiagram) -> list[int]:
     points = {0, len(rows) - 1}
     new = next((number for number, row in enumerate(rows) if row.is_new), 0)
     # The states before and after the first new step show what it does.
-    points.update((new,) if rows[new].fails else (max(new - 1, 0), new))
+    writes = (number for number in range(new) if any(v.is_changed for lane in rows[number].lane_values for v in lane))
+    points.update((max(writes, default=0), new))
     points.add(diagram.loop or 0)
     while len(points) <= PANEL_COUNT:
         # A step is worth more in the middle of a long stretch.
@@ -53,7 +54,7 @@ def _turning_points(diagram: SequenceDiagram) -> list[int]:
 def _importance(diagram: SequenceDiagram, number: int) -> int:
     """Rate the state after a step: by its marks, then by whether it changes a variable that decides the verdict."""
     row = diagram.rows[number]
-    if row.milestones or row.is_last_write or row.is_new or diagram.rows[number + 1].is_new:
+    if row.milestones or row.is_last_write or row.is_new:
         return 8
     deciding = {value.variable for values in diagram.rows[-1].lane_values for value in values if value.is_blamed}
     changed = [value for values in row.lane_values for value in values if value.is_changed]

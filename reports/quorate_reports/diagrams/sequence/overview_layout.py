@@ -65,17 +65,17 @@ def _lane_cell(diagram: SequenceDiagram, panel: OverviewPanel, lane: int) -> Sha
 
 
 def _values_so_far(diagram: SequenceDiagram, number: int, lane: int) -> Iterator[LaneValue]:
-    """Yield a lane's values after a step, without those that have been zero or empty from the start."""
+    """Yield a lane's values after a step, except those that have always been blank. Outline what a new step wrote."""
     for history in zip(*(row.lane_values[lane] for row in diagram.rows[: number + 1]), strict=True):
         if history[-1].is_blamed or any(value.is_changed for value in history):
-            yield replace(history[-1], is_last_write=False)
+            yield replace(history[-1], is_last_write=diagram.rows[number].is_new and history[-1].is_changed)
 
 
 def _story(diagram: SequenceDiagram, panel: OverviewPanel) -> Iterator[ShapeBlock]:
     """Yield a panel's caption, the message of its last step if that is new or violating, and its milestones."""
     steps = f"step {panel.last}" if panel.first == panel.last else f"steps {panel.first} to {panel.last}"
     repeats = diagram.returns and panel.first > (diagram.loop or 0)
-    yield paragraph(f"{steps}, forever" if repeats else steps, INNER_WIDTH, "new bad" if repeats else "soft")
+    yield paragraph(f"↻ {steps}, in the loop" if repeats else steps, INNER_WIDTH, "new bad" if repeats else "soft")
     yield from (paragraph(line, INNER_WIDTH) for line in panel.caption)
     last = diagram.rows[panel.last]
     if last.is_new or last.highlight != "plain":

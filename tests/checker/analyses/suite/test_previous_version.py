@@ -76,7 +76,7 @@ def project(tmp_path, monkeypatch):
     ("old", "new", "line", "summary"),
     [
         ("n < 3", "n < 6", 12, "Step 3 is new: before this edit, step() was disabled by has_room (m.py:8)."),
-        ("n = 3", "n = 7", 17, "Step 2 is new: before this edit, jump() left n = 3 instead of 7."),
+        ("n = 3", "n = 7", 17, "Step 2 is new: before this edit, jump() left n = 3 (now 7)."),
         ("n = 3", "n += 30", 17, "Step 2 is new: before this edit, jump() did not fail."),
         ("n <= 5", "n <= 2", 21, "No step is new, but before this edit, small held after the last one."),
         ("n < 3", "n < 1", 12, "the run continued with step(), which is now disabled by has_room (m.py:8)."),
@@ -117,6 +117,19 @@ def test_the_old_version_reads_its_own_data_files(path):
     Path("top.txt").write_text("6")
     edit("TOP", "LIMIT")
     assert counterexample().divergence.steps == (4, 5)
+
+
+def test_loading_the_old_version_of_an_imported_file_leaves_later_checks_alone():
+    Path("outer.py").write_text("from m import Counter\nclass Outer(Counter):\n    pass\n")
+    check = '[[check]]\nmodel = "outer.py:Outer"\n'
+    Path("quorate.toml").write_text(f'{check}{check}properties = ["small"]\n')
+    accept()
+    edit("n < 3", "n < 6")
+    for outcome in run_suite(workers=1).outcomes:
+        assert [line.text for line in outcome.counterexample.divergence.lines] == [
+            "return self.n < 3",
+            "return self.n < 6",
+        ]
 
 
 def test_the_old_version_is_found_from_a_git_hook(monkeypatch):

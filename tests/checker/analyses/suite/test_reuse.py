@@ -188,6 +188,13 @@ def test_a_filter_that_reads_the_environment_is_never_reused(monkeypatch):
         assert run().answer == answer
 
 
+def test_an_unchanged_model_is_not_even_compiled(monkeypatch):
+    run()
+    toggle("comment")
+    monkeypatch.delattr("quorate.analyses.suite.runner.run_on_build")
+    assert all(reused(run()))
+
+
 def test_a_cache_inside_the_project_supplies_no_result(monkeypatch):
     monkeypatch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: Path("cache"))
     run()
@@ -226,7 +233,7 @@ def mark_start(observer, name, progress):
         observer.failures.page.line("START")
 
 
-COUNTER = """
+TWO_COUNTS = """
 from pathlib import Path
 from quorate import *
 
@@ -246,7 +253,7 @@ SMALL = "    @invariant\n    def small(self):\n        return self.x < 3\n"
 
 
 def write_counter(members, options=""):
-    Path("counter.py").write_text(COUNTER + members)
+    Path("counter.py").write_text(TWO_COUNTS + members)
     Path("quorate.toml").write_text(f'[[check]]\nmodel = "counter.py"\n{options}')
 
 

@@ -114,7 +114,7 @@ def test_parallel_workers_give_same_results(suite, verify, quorate, monkeypatch)
 
     monkeypatch.setattr(synchronize, "SemLock", refuse)
     monkeypatch.setattr(synchronize, "Lock", refuse)
-    serial, parallel = verify()[1], json.loads(quorate("test", "--workers", "2", "--format", "json").out)
+    serial, parallel = verify()[1], json.loads(quorate("test", "--fresh", "--workers", "2", "--format", "json").out)
     for report in (serial, parallel):
         for check in report["checks"]:
             del check["seconds"]

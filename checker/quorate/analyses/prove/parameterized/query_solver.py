@@ -25,6 +25,7 @@ from quorate.analyses.prove.parameterized.network_limits import find_network_lim
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
+from quorate.analyses.prove.parameterized.step_parts import StepPart, split_action
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
 from quorate.analyses.prove.queries import Query, QueryAnswer, solver_limit, unknown_reason, validity_status
@@ -89,6 +90,7 @@ class ParameterizedSolver:
         """The z3 resource count of all queries so far."""
         self._read_sets: dict[Property, set[int]] = {}
         self._steps: dict[int, ParameterizedStep] = {}
+        self._parts: dict[int, list[StepPart]] = {}
         self._hypotheses: dict[int, BoolTerm] = {}
         self._trigger_cache: dict[int, tuple[Any, Any]] = {}
         self._implication_cache: dict[tuple[int, tuple[int, ...]], QueryAnswer] = {}
@@ -106,7 +108,7 @@ class ParameterizedSolver:
     def step_errors(self) -> Iterator[Diagnostic]:
         """Yield a diagnostic for each action, and one for the initial states, that cannot be encoded."""
         for number, action in enumerate(self.system.actions):
-            if (error := _encoding_error(partial(self.transition, number))) is not None:
+            if (error := _encoding_error(partial(self.parts, number))) is not None:
                 diagnostic = unsupported_diagnostic(error, self.system, action)
                 if (method := transaction_of(self.model, action.name)) is not None:
                     # The construct at fault is in the code generated for the statement.
@@ -139,6 +141,15 @@ class ParameterizedSolver:
         if action not in self._steps:
             self._steps[action] = encode_action(self.theory, self.system, action, self.before, self.network_limits)
         return self._steps[action]
+
+    def parts(self, action: int) -> list[StepPart]:
+        """Return the parts of an action between its checkpoints, or else the whole action."""
+        if action not in self._parts:
+            whole = [StepPart(self.transition(action))]
+            self._parts[action] = (
+                split_action(self.theory, self.system, action, self.before, self.network_limits) or whole
+            )
+        return self._parts[action]
 
     @functools.cached_property
     def initial_steps(self) -> tuple[ParameterizedStep, ...]:
@@ -207,8 +218,19 @@ class ParameterizedSolver:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":
                 return dataclasses.replace(implied, is_implication=True)
-        transition = self.transition(query.action)
+        core = set[int]()
+        for part in [StepPart(self.transition(query.action))] if is_step_invariant else self.parts(query.action):
+            answer = self._check_part(part, assumed, query, start)
+            if answer.status != "yes":
+                return answer
+            core.update(answer.core)
+        return dataclasses.replace(answer, core=tuple(sorted(core)))
+
+    def _check_part(self, part: StepPart, assumed: Mapping[int, BoolTerm], query: Query, start: float) -> QueryAnswer:
+        transition = part.step
         preserved = self._property_after(query.goal, transition)
+        if part.fact_fails is not False:
+            preserved = and_(preserved, not_(part.fact_fails))
         if query.goal in assumed and to_z3_bool(preserved).eq(to_z3_bool(assumed[query.goal])):
             return QueryAnswer("yes", time.perf_counter() - start, core=(query.goal,))
         violated = not_(preserved)

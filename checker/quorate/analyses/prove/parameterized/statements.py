@@ -290,7 +290,16 @@ def encode_action(
     """Encode the transition of action `number` from the state `before`, for the given or for arbitrary `arguments`.
     Raises CannotEncode if it is unsupported."""
     action, name = system.actions[number], f"{system.actions[number].name} {number}"
-    executor = ParameterizedExecutor(theory, system, [list(before), before], name, limits)
+    return execute_action(
+        ParameterizedExecutor(theory, system, [list(before), before], name, limits), action, arguments
+    )
+
+
+def execute_action(
+    executor: ParameterizedExecutor, action: ir.ActionIR, arguments: Sequence[Value] | None = None
+) -> ParameterizedStep:
+    """Run an action from the executor's state."""
+    theory, name = executor.theory, executor.name
     preconditions: list[BoolTerm] = []
     if arguments is None:
         arguments = [theory.encoding(choice.domain.type).unknown(f"{name}.{choice.name}") for choice in action.choices]

@@ -183,7 +183,7 @@ def _library_name(value: Any) -> str | None:
         return None
     if value.__module__ == "builtins":
         # What `exec` defines in an empty namespace also claims this module.
-        is_users = isinstance(value, FunctionType) or (isinstance(value, type) and "__module__" in vars(value))
+        is_users = isinstance(value, FunctionType) or getattr(value, "__dict__", {}).get("__module__") == "builtins"
         is_named = value.__name__ not in IMPURE_BUILTINS and not is_users
     else:
         # A library also creates classes and functions from the user's data.

@@ -1,0 +1,59 @@
+"""Design choices: the rules of a model from which a correct protocol may depart.
+
+A check that violates one runs again without it, so that the rule cannot hide a bug. The run then still fails with
+exit code 10, until the suite file waives the rule.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.claims import rule_of
+from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
+from quorate.data.errors import QuorateError, UsageError, did_you_mean
+from quorate.data.trace import violation_name
+from quorate.language.loading.finder import find_model
+from quorate.language.transform.waivers import rule_names
+
+
+def run_past_departures(check: SuiteCheck, run: Callable[[SuiteCheck], CheckOutcome]) -> CheckOutcome:
+    """Run a check, dropping each design choice that it violates, until it passes or fails for another reason."""
+    departures: list[RuleDeparture] = []
+    outcome = run(check)
+    while (departure := _find_departure(outcome)) is not None:
+        departures.append(departure)
+        outcome = run(check.without(item.rule for item in departures))
+    return replace(outcome, check=check, departures=tuple(departures))
+
+
+def _find_departure(outcome: CheckOutcome) -> RuleDeparture | None:
+    trace = outcome.counterexample
+    if trace is None or outcome.verdict != "violated" or not outcome.is_unexpected_violation:
+        return None
+    # A property that cannot be evaluated is an error, not a departure.
+    if trace.fault is not None and trace.fault.kind != "assert":
+        return None
+    rule = violation_name(trace) if trace.fault else rule_of(violation_name(trace))
+    check = outcome.check
+    is_choice = rule in check.origin.notes.design_choices and rule not in check.waived
+    return RuleDeparture(rule, trace) if is_choice else None
+
+
+def validate_design_choices(checks: Sequence[SuiteCheck]) -> None:
+    """Raise UsageError if a suite marks a rule that none of its models has."""
+    marked = [check for check in checks if check.origin.notes.design_choices]
+    wanted = {rule for check in marked for rule in check.origin.notes.design_choices}
+    known: set[str] = set()
+    for spec in dict.fromkeys(check.spec for check in marked):
+        try:
+            known |= rule_names(find_model(spec))
+        except QuorateError:
+            # Running the check will report this error.
+            return
+        if known >= wanted:
+            return
+    for rule in sorted(wanted - known):
+        hint = did_you_mean(rule, known) or "name a property, or the message of an `assert` in a method"
+        raise UsageError(f'{checks[0].origin.suite}: no model has the design choice "{rule}"', hint=hint)
