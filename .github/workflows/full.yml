@@ -17,7 +17,10 @@ jobs:
           - full-checker
           - full-conformance
           - full-models
+          - full-solvers
           - full-suites
+          - full-copies
+          - full-edits
           - full-raft-full
           - full-planted
           - full-others
