@@ -49,6 +49,8 @@ class ClassMetadata:
         """
         props = [p for p in self._attribute_properties() if p.kind != "constraint"]
         props += self.property_list("properties")
+        if waived := getattr(self.cls, "_waived_rules", None):
+            props = [p for p in props if p.name not in waived]
         return tuple(p for p in dict.fromkeys(props) if not isinstance(p, MdpQuery))
 
     def probabilistic_queries(self) -> tuple[MdpQuery, ...]:

@@ -11,7 +11,6 @@ from typing import Any
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import function_tree
 from quorate.language.model import Model, derive_model, user_classes
-from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import compile_function
 
 
@@ -32,17 +31,10 @@ def without_rules(model: type[Model], rules: Collection[str]) -> type[Model]:
         for owner in user_classes(model)
         if owner is not model and (members := dict(_replacements(owner, rules)))
     ]
-    kept = [prop for prop in model._meta.property_list("properties") if prop.name not in rules]
-    own = {**dict(_replacements(model, rules)), **_removed_properties(model, rules)}
-    derived = derive_model(model, {**own, "properties": kept})
+    derived = derive_model(model, {**dict(_replacements(model, rules)), "_waived_rules": frozenset(rules)})
     # The layers declare nothing, so they are added after the checks for several bases.
     derived.__bases__ = (model, *layers)
     return derived
-
-
-def _removed_properties(model: type[Model], rules: Collection[str]) -> dict[str, None]:
-    members = (item for owner in user_classes(model) for item in vars(owner).items())
-    return {name: None for name, member in members if isinstance(member, Property) and member.name in rules}
 
 
 def _methods(owner: type) -> Iterator[tuple[str, FunctionType, ast.FunctionDef]]:
@@ -53,10 +45,10 @@ def _methods(owner: type) -> Iterator[tuple[str, FunctionType, ast.FunctionDef]]
 
 
 def _replacements(owner: type, rules: Collection[str]) -> Iterator[tuple[str, Any]]:
-    """Yield the methods of a class that assert one of the rules, without those assertions."""
+    """Yield the methods of a class that assert one of the rules, with assertions that always pass."""
     for name, function, tree in _methods(owner):
         if any(_message(node) in rules for node in ast.walk(tree)):
-            stripped = _AssertionRemover(rules).visit(copy.deepcopy(tree))
+            stripped = _AssertionWaiver(rules).visit(copy.deepcopy(tree))
             stripped.decorator_list = []
             # It shares the original's `__class__` cell, so its own `super()` skips the original.
             replacement = compile_function(stripped, function, {})
@@ -64,12 +56,15 @@ def _replacements(owner: type, rules: Collection[str]) -> Iterator[tuple[str, An
             yield name, replacement
 
 
-class _AssertionRemover(ast.NodeTransformer):
+class _AssertionWaiver(ast.NodeTransformer):
     def __init__(self, rules: Collection[str]) -> None:
         self.rules = rules
 
     def visit_Assert(self, node: ast.Assert) -> ast.stmt:
-        return ast.copy_location(ast.Pass(), node) if _message(node) in self.rules else node
+        if _message(node) in self.rules:
+            # The condition is still compiled and evaluated, so that its errors are not waived with it.
+            node.test = ast.copy_location(ast.BoolOp(ast.Or(), [node.test, ast.Constant(True)]), node.test)
+        return node
 
 
 def _message(node: ast.AST) -> str | None:

@@ -6,19 +6,22 @@ It informs a reviewer. Only the baseline in the working tree affects the exit co
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.analyses.suite.baseline import Baseline, CheckRecord, parse_baseline
-from quorate.analyses.suite.claim_comparison import compare_with_record, find_lost_claims, removed_checks
+from quorate.analyses.suite.baseline import Baseline, CheckRecord, parse_baseline, read_baseline
+from quorate.analyses.suite.claim_comparison import claims_record, find_lost_claims, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
+from quorate.analyses.suite.count_comparison import with_differences
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import UsageError
 from quorate.data.optional_step import OptionalStep
 from quorate.host import git
 from quorate.host.input import read_input_text
+
+GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
 
 
 @dataclass(frozen=True)
@@ -36,7 +39,7 @@ class BaseComparison:
 
 
 def compare_with_base(revision: str, suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]) -> BaseComparison:
-    compared: list[CheckOutcome] = []
+    changed: list[CheckOutcome] = []
     lost: list[LostClaim] = []
     gained: list[str] = []
     notes: list[str] = []
@@ -46,15 +49,28 @@ def compare_with_base(revision: str, suites: Sequence[Suite], outcomes: Sequence
             if any(record.claims is None for record in records.values()):
                 notes.append(f"the baseline of {revision} is too old to compare claims")
             lost += () if suite.unloadable else removed_checks(suite, records).values()
-            own = [outcome for outcome in outcomes if outcome.check.origin.suite == suite.path]
-            for outcome in (outcome for outcome in own if not outcome.problems):
-                record = records.get(outcome.check.name)
-                plain = replace(outcome, differences=(), changes=BaselineChanges(), upgrade_note=None)
-                compared.append(compare_with_record(plain, record or CheckRecord()))
-                gained += _gained_claims(record, compared[-1])
-    lost += (loss for outcome in compared for loss in outcome.lost)
-    changed = tuple(outcome for outcome in compared if outcome.differences)
-    return BaseComparison(revision, changed, tuple(lost), tuple(dict.fromkeys(gained)), tuple(notes))
+            passed = [item for item in outcomes if item.check.origin.suite == suite.path and not item.problems]
+            changed += _changed_behavior(passed, records)
+            # For a check that failed or did not run, the working tree's baseline has the claims.
+            current = dict(read_baseline(suite.lock).records)
+            current |= {item.check.name: claims_record(item) for item in passed if not item.departures}
+            for check in suite.checks:
+                if check.name not in records:
+                    gained += [f'the check "{check.label}" is new'] if check.name in current else []
+                    continue
+                losses, gains = _compare_claims(
+                    check.label, records[check.name], current.get(check.name, CheckRecord())
+                )
+                lost += losses
+                gained += gains
+    return BaseComparison(revision, tuple(changed), tuple(lost), tuple(dict.fromkeys(gained)), tuple(notes))
+
+
+def _changed_behavior(outcomes: Sequence[CheckOutcome], records: Mapping[str, CheckRecord]) -> Iterator[CheckOutcome]:
+    for outcome in outcomes:
+        recorded = records.get(outcome.check.name, CheckRecord()).counts
+        if recorded is not None and (compared := with_differences(outcome, recorded)).differences:
+            yield compared
 
 
 def _read_baseline(suite: Suite, revision: str) -> Baseline:
@@ -65,23 +81,20 @@ def _read_baseline(suite: Suite, revision: str) -> Baseline:
         raise UsageError("that revision is missing from the git history; check its name, or fetch it")
     content = git.read_committed_file(suite.lock, commit)
     if content is None:
-        raise UsageError(f"it has no {suite.lock}")
+        raise UsageError(f"it has no {suite.lock.name} in the folder {suite.lock.resolve().parent.name}")
     with tempfile.TemporaryDirectory() as folder:
         copy = Path(folder, suite.lock.name)
         copy.write_bytes(content)
         return parse_baseline(read_input_text(copy), suite.lock)
 
 
-def _gained_claims(record: CheckRecord | None, outcome: CheckOutcome) -> Iterator[str]:
-    """Describe the claims that would be lost on the way back from the outcome to the record."""
-    if record is None:
-        yield f'the check "{outcome.check.label}" is new'
-    if record is None or record.claims is None or outcome.model is None:
-        return
-    current = CheckRecord(claims=outcome.claims, variables=outcome.model.variable_names)
-    previous = replace(outcome, claims=record.claims, model=replace(outcome.model, variable_names=record.variables))
-    weakened = {loss.subject for loss in outcome.lost}
-    gains = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
-    for loss in find_lost_claims(current, previous, has_same_states=outcome.counts is not None):
-        if loss.kind in gains and loss.subject not in weakened:
-            yield f"{loss.subject} {gains[loss.kind]}"
+def _compare_claims(check: str, old: CheckRecord, new: CheckRecord) -> tuple[Sequence[LostClaim], list[str]]:
+    """Return the lost claims, and the gained ones: those that would be lost on the way back."""
+    if old.claims is None:
+        return (), []
+    is_same = old.counts is not None and new.counts is not None and "" != old.counts.digest == new.counts.digest
+    lost = find_lost_claims(check, old, new, has_same_states=is_same)
+    weakened = {loss.subject for loss in lost}
+    reverse = find_lost_claims(check, new, old, has_same_states=is_same)
+    gains = [loss for loss in reverse if loss.kind in GAINS and loss.subject not in weakened]
+    return lost, [f"{loss.subject} {GAINS[loss.kind]}" for loss in gains]

@@ -17,7 +17,7 @@ from quorate.language.loading.finder import split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate.language.model import Model
 from quorate.language.params import Constant
-from quorate.language.transform.waivers import without_rules
+from quorate.language.waivers import without_rules
 
 
 @dataclass(frozen=True)

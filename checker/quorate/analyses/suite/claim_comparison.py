@@ -22,10 +22,16 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutc
         return compared
     counts = outcome.counts
     is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
-    lost = find_lost_claims(record, outcome, has_same_states=is_complete and not compared.differences)
+    lost = find_lost_claims(
+        outcome.check.label, record, claims_record(outcome), has_same_states=is_complete and not compared.differences
+    )
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
     return replace(compared, lost=tuple(loss for loss in lost if rule_of(loss.subject) not in departed))
+
+
+def claims_record(outcome: CheckOutcome) -> CheckRecord:
+    return CheckRecord(outcome.counts, outcome.claims, () if outcome.model is None else outcome.model.variable_names)
 
 
 def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:
@@ -45,21 +51,22 @@ def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str
     }
 
 
-def find_lost_claims(recorded: CheckRecord, outcome: CheckOutcome, *, has_same_states: bool) -> tuple[LostClaim, ...]:
-    """Return each way in which the claims of `outcome` fail to imply the recorded ones.
+def find_lost_claims(
+    check: str, recorded: CheckRecord, current: CheckRecord, *, has_same_states: bool
+) -> tuple[LostClaim, ...]:
+    """Return each way in which the `current` claims of a check fail to imply the recorded ones.
 
     `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
     """
-    variables = () if outcome.model is None else outcome.model.variable_names
-    comparison = _ClaimComparison(outcome.check.label, _renamings(recorded.variables, variables), has_same_states)
-    unmatched = list(outcome.claims)
+    comparison = _ClaimComparison(check, _renamings(recorded.variables, current.variables), has_same_states)
+    unmatched = list(current.claims or ())
     changed = []
     losses: list[LostClaim] = []
     for old in recorded.claims or ():
         same = [new for new in unmatched if comparison.means_the_same(old.subject, new.subject)]
         # A property keeps its claim under a new name, but not if its old name now stands for something else.
         namesakes = [new for new in same if new.subject.name == old.subject.name]
-        is_renamed = all(new.subject.name != old.subject.name for new in outcome.claims)
+        is_renamed = all(new.subject.name != old.subject.name for new in current.claims or ())
         if matches := same if is_renamed else namesakes:
             unmatched.remove(matches[0])
             losses += comparison.compare(old, matches[0])

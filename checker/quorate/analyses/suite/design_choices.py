@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.checks import PropertyCheck, SuiteCheck
 from quorate.analyses.suite.claims import rule_of
 from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.data.trace import violation_name
 from quorate.language.loading.finder import find_model
-from quorate.language.transform.waivers import rule_names
+from quorate.language.waivers import rule_names
 
 
 def run_past_departures(check: SuiteCheck, run: Callable[[SuiteCheck], CheckOutcome]) -> CheckOutcome:
@@ -39,6 +39,17 @@ def _find_departure(outcome: CheckOutcome) -> RuleDeparture | None:
     check = outcome.check
     is_choice = rule in check.origin.notes.design_choices and rule not in check.waived
     return RuleDeparture(rule, trace) if is_choice else None
+
+
+def unselect_waived(check: SuiteCheck) -> SuiteCheck:
+    """Return the check for a model that already lacks the waived rules. Raises UsageError if it selects only those."""
+    if isinstance(check, PropertyCheck) and check.properties:
+        kept = tuple(name for name in check.properties if rule_of(name) not in check.waived)
+        if not kept:
+            hint = "add other properties to the check, or remove it"
+            raise UsageError(f"without the rule {check.properties[0]}, the check has no property left", hint=hint)
+        check = replace(check, properties=kept)
+    return replace(check, waived=())
 
 
 def validate_design_choices(checks: Sequence[SuiteCheck]) -> None:

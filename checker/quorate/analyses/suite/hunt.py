@@ -16,7 +16,7 @@ from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
-from quorate.language.transform.waivers import without_rules
+from quorate.language.waivers import without_rules
 
 HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""

@@ -19,7 +19,7 @@ from quorate.host import git
 from quorate.language.loading.finder import split_spec
 from quorate.language.loading.git_revisions import open_model
 from quorate.language.model import Model
-from quorate.language.transform.waivers import without_rules
+from quorate.language.waivers import without_rules
 
 
 class PreviousVersions(ExitStack):

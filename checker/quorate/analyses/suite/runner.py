@@ -24,7 +24,7 @@ from quorate.analyses.suite.checks import (
 )
 from quorate.analyses.suite.claim_builder import replay_claim, with_claims
 from quorate.analyses.suite.config_schema import SAMPLED
-from quorate.analyses.suite.design_choices import run_past_departures
+from quorate.analyses.suite.design_choices import run_past_departures, unselect_waived
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.analyses.suite.reuse.outcomes import OutcomeCache, is_reusable, serialize_outcome
 from quorate.analyses.suite.reuse.searches import run_or_reuse
@@ -41,7 +41,7 @@ from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, r
 from quorate.host.cache import NO_RESULTS
 from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
-from quorate.language.transform.waivers import without_rules
+from quorate.language.waivers import without_rules
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -96,8 +96,10 @@ def _run_and_store(check: SuiteCheck, resources: CheckResources) -> CheckOutcome
 
 def run_on_build(check: SuiteCheck, build: ModelBuild, resources: CheckResources) -> CheckOutcome:
     """Run a check on a loaded model, such as a mutant, and compare its result with the expectation."""
-    if (relaxed := without_rules(type(build.model), check.waived)) is not type(build.model):
-        build = ModelBuild(relaxed(**build.model._meta.parameters_in_use), results=build.results)
+    if check.waived:
+        relaxed = without_rules(type(build.model), check.waived)(**build.model._meta.parameters_in_use)
+        outcome = run_on_build(unselect_waived(check), ModelBuild(relaxed, results=build.results), resources)
+        return replace(outcome, check=check)
     match check:
         case SearchCheck():
             return run_or_reuse(check, build, partial(_run_search, check, resources=resources), resources.interrupted)

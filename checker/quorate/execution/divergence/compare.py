@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from itertools import islice
 from pathlib import Path
 
@@ -93,7 +93,11 @@ class _TraceComparison:
             return replace(self._explain_missing(*(disabled or missing)[0]), steps=steps)
         if steps:
             return replace(self._explain_new(steps[0]), steps=steps)
-        return self._compare_property() or VersionDivergence("none", f"No step is new since {self.version.name}.")
+        if removed := [name for name in self.old._meta.variables if name not in self.common]:
+            # The difference may be in a renamed variable.
+            raise UsageError(f"the variable {removed[0]} no longer exists")
+        unchanged = f"No step is new since {self.version.name}, at these parameter values."
+        return self._compare_property() or VersionDivergence("none", unchanged)
 
     def _find_start(self) -> State | None:
         states = iter_initial_states(self.old)
@@ -129,7 +133,7 @@ class _TraceComparison:
         """Return the old version's state after a step of the trace, or None if it has no such step."""
         old, _ = self._recorded_step(number)
         wanted = self._shared(self.new_states[number])
-        # A renamed action is not new.
+        # A step is not new if it only moved to a new action.
         steps = old.transitions if old.action else self.old._interpreter.successors(old.before)
         return next((step.state for step in steps if self._shared(step.state) == wanted), None)
 
@@ -139,10 +143,19 @@ class _TraceComparison:
         return self._versions(number - 1, step.action or "", step.arguments)
 
     def _versions(self, state: int, name: str, arguments: Mapping[str, Data]) -> tuple[VersionedStep, VersionedStep]:
+        old_name, new_name = next((pair for pair in self._renamed_actions if name in pair), (name, name))
         return (
-            VersionedStep(self.old, self.old_states[state], name, arguments),
-            VersionedStep(self.new, self.new_states[state], name, arguments),
+            VersionedStep(self.old, self.old_states[state], old_name, arguments),
+            VersionedStep(self.new, self.new_states[state], new_name, arguments),
         )
+
+    @cached_property
+    def _renamed_actions(self) -> list[tuple[str, str]]:
+        """The old and the new name of each action that is declared in the place of a removed one."""
+        old, new = ([action.name for action in model._meta.actions] for model in (self.old, self.new))
+        return [
+            (before, after) for before, after in zip(old, new, strict=False) if before not in new and after not in old
+        ]
 
     def _explain_new(self, number: int) -> VersionDivergence:
         old, new = self._recorded_step(number)
@@ -203,7 +216,10 @@ class _TraceComparison:
     def _compare_property(self) -> VersionDivergence | None:
         name = self.trace.property
         old, new = (
-            next((prop for prop in (*model._meta.model_properties(), *model.model_lemmas()) if prop.name == name), None)
+            next(
+                (prop for prop in (*model._meta.model_properties(), *model._meta.model_lemmas()) if prop.name == name),
+                None,
+            )
             for model in (self.old, self.new)
         )
         if new is not None and old is None:

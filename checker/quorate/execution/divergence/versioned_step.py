@@ -73,10 +73,11 @@ class VersionedStep:
 
     def _matches(self, arguments: Mapping[str, Any]) -> bool:
         data = arguments_to_data(arguments)
-        if data.keys() == self.arguments.keys():
-            return data == self.arguments
-        # An edit may rename arguments, or add one.
-        return all(own == other for own, other in zip(data.values(), self.arguments.values(), strict=False))
+        # An edit may add an argument, or rename some, which are then paired in order.
+        own = [value for name, value in data.items() if name not in self.arguments]
+        other = [value for name, value in self.arguments.items() if name not in data]
+        pairs = [(data[name], self.arguments[name]) for name in data.keys() & self.arguments.keys()]
+        return all(first == second for first, second in (*pairs, *zip(own, other, strict=False)))
 
 
 def arguments_to_data(arguments: Mapping[str, Any]) -> dict[str, Data]:

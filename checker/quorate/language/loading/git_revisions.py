@@ -85,11 +85,14 @@ def _redirect_imports(root: Path, tree: Path) -> Iterator[None]:
     saved = {name: module for name, module in sys.modules.items() if _is_user_module_in(root, module)}
     for name in saved:
         del sys.modules[name]
+    # A model may extend the import path, which would lead later loads into `tree`.
+    import_path = list(sys.path)
     finder = _RevisionFinder(root, tree)
     sys.meta_path.insert(0, finder)
     try:
         yield
     finally:
+        sys.path[:] = import_path
         sys.meta_path.remove(finder)
         for name in [name for name, module in sys.modules.items() if _is_user_module_in(tree, module)]:
             # The model's own module is looked up by name later; that name derives from its file and cannot clash.

@@ -55,6 +55,8 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
         more = pluralize(len(errors) - MAX_ERRORS + 1, "more error")
         errors[MAX_ERRORS - 1 :] = [annotation("error", "The job summary lists all checks.", title=more)]
     yield from errors
+    if (base := report.result.base) is not None and base.notes:
+        yield annotation("warning", "\n".join(base.notes), title="Not compared with the base")
     if report.base_losses:
         yield annotation("warning", "\n".join(report.base_losses), title="Lost claims that the baseline accepts")
     yield from (_change_annotation("notice", change) for change in report.result.changes if change.is_accepted)

@@ -86,6 +86,8 @@ def _caveat(result: SuiteResult) -> str | None:
         return "the behavior changed"
     if base is not None and base.changed:
         return f"the behavior changed since {base.revision}"
+    if base is not None and base.notes:
+        return f"the claims were not compared with {base.revision}"
     if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):
         return "no property was decided"
     passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]

@@ -71,6 +71,19 @@ def test_a_departure_hides_no_other_violation(increment, violated):
     assert (result.answer, result.outcomes[0].problems) == ("broken", (f"violated: {violated}",))
 
 
+def test_a_departed_property_may_be_selected_and_called():
+    Path("m.py").write_text(MODEL.replace("+= 1", "+= 3").replace("self.n <= 6", "self.tidy() or self.n == 6"))
+    Path("quorate.toml").write_text(f'{CHOICES}{CHECK}properties = ["safe", "tidy"]')
+    result = run_suite(workers=1)
+    assert (result.answer, [item.name for item in result.outcomes[0].properties]) == ("verified", ["safe"])
+
+
+def test_a_waiver_does_not_hide_an_error_in_its_assertion():
+    Path("m.py").write_text(MODEL.replace("self.n == before + 1", "self.n // before == 1"))
+    Path("quorate.toml").write_text(f'{CHOICES}waived = ["one at a time"]\n{CHECK}')
+    assert run_suite(workers=1).answer == "broken"
+
+
 def test_an_unmarked_rule_is_a_bug():
     assert run(2, "").answer == "broken"
 

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -151,6 +152,44 @@ def test_base_reports_what_the_committed_baseline_has_accepted(quorate):
     assert "::error" not in result.out
     base = json.loads(quorate("test", "--base", "v1", "--format", "json").out)["base"]
     assert ([loss["subject"] for loss in base["lost_claims"]], list(base["differences"])) == (["small"], ["m.py"])
+
+
+def test_base_reports_the_lost_claims_of_a_check_that_now_fails():
+    edit("    @eventually\n", "")
+    accept()
+    edit("n < 3", "n < 6")
+    assert list(map(str, run_suite(base="v1", workers=1).base.lost)) == ["is_full is no longer checked"]
+
+
+def test_the_old_version_leaves_no_entry_on_the_import_path(monkeypatch):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    edit("class Counter", "import sys\nsys.path.append(__file__ + '.lib')\nclass Counter")
+    accept()
+    edit("n < 3", "n < 6")
+    assert counterexample().divergence.kind == "new step"
+    assert {Path(entry).resolve() for entry in sys.path if entry.endswith(".lib")} == {Path("m.py.lib").resolve()}
+
+
+@pytest.mark.slow
+def test_a_renamed_action_or_an_added_argument_is_not_taken_for_the_edit():
+    edit("@action\n    def jump(self)", "@action(k=Int(3, 3))\n    def jump(self, k)")
+    accept()
+    edit("(k=Int(3, 3))\n    def jump(self, k)", "(who=Bool(), k=Int(3, 3))\n    def jump(self, who, k)")
+    edit("def step", "def inc")
+    edit("n < 3", "n < 6")
+    assert counterexample().divergence.summary.startswith(
+        "Step 3 is new: before this edit, inc() was disabled by has_room"
+    )
+
+
+@pytest.mark.slow
+def test_an_edit_of_a_renamed_variable_is_not_blamed_on_the_property():
+    edit("    n =", "    other = Bool(init=False)\n    n =")
+    accept()
+    edit("n = 3", "n = 7")
+    edit("self.n", "self.count")
+    edit("    n =", "    count =")
+    assert counterexample().divergence.summary.endswith("the variable n no longer exists.")
 
 
 def test_missing_history_is_reported_as_missing(tmp_path, monkeypatch):
