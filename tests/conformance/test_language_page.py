@@ -138,6 +138,7 @@ def test_short_guide_is_short_and_covers_the_basic_constructs(repository, quorat
         "Assume",
         "History",
         "chance",
+        "checkpoint",
         "constraint",
         "expected",
         "milestone",

@@ -87,8 +87,11 @@ class OutcomeCache:
 
 def is_reusable(outcome: CheckOutcome) -> bool:
     """Return True for a pass that has no finding to report."""
-    optional = () if outcome.proof is None else (*outcome.proof.liveness, *outcome.proof.lemmas)
-    has_finding = outcome.warning is not None or any(isinstance(item.verdict, Violated) for item in optional)
+    proof = outcome.proof
+    verdicts = (
+        [] if proof is None else [*(item.verdict for item in proof.liveness), *(item.verdict for item in proof.lemmas)]
+    )
+    has_finding = outcome.warning is not None or any(isinstance(verdict, Violated) for verdict in verdicts)
     return outcome.exit_code == Exit.HOLDS and not outcome.problems and not has_finding
 
 
