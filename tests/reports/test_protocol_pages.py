@@ -69,4 +69,4 @@ def test_regression_testing_guide_output_is_current(quorate, repository, monkeyp
         monkeypatch.setenv(f"GIT_{name}_EMAIL", "reader@example.org")
     monkeypatch.setenv("GIT_CONFIG_GLOBAL", os.devnull)
     guide = (repository / "docs/how-to/regression-test.md").read_text()
-    assert follow(guide, Path("raft/replication.py"), quorate, monkeypatch) == [0, 10, 0, 12, 20]
+    assert follow(guide, Path("raft/replication.py"), quorate, monkeypatch) == [0, 10, 0, 12, 20, 0]
