@@ -29,7 +29,7 @@ class RecheckBudget:
 
     def __init__(self, units: int, deadline: Deadline) -> None:
         self.remaining = units
-        self._deadline = deadline
+        self.deadline = deadline
         self._next_poll = units
         self._cpu_limit = time.process_time() + units * MAX_SECONDS_PER_UNIT
 
@@ -46,7 +46,7 @@ class RecheckBudget:
         self._next_poll = max(0, self.remaining - POLL_INTERVAL)
         self.require(0)
         try:
-            self._deadline.check()
+            self.deadline.check()
         except (DeadlineExceeded, KeyboardInterrupt):
             raise OutOfWork from None
 

@@ -12,6 +12,7 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.results import CheckResult, Recheck
 from quorate.data.verdict import Holds, HoldsWithinBounds
 from quorate.execution.conditions import ConditionError
+from quorate.host.deadline import DeadlineExceeded
 from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE, ProcessLabel
@@ -45,10 +46,11 @@ def recheck(
     try:
         budget.require(CALL_COST * (result.states.generated + result.states.distinct * len(claimed)))
         space = LazyStateSpace(model, budget, with_fairness=any(prop.is_temporal for prop in claimed))
-        if counted != "a part":
-            _confirm_safety(space, claimed, result, counted)
-        _confirm_liveness(space, [prop for prop in claimed if prop.is_temporal], result)
-    except OutOfWork:
+        with budget.deadline.activate():
+            if counted != "a part":
+                _confirm_safety(space, claimed, result, counted)
+            _confirm_liveness(space, [prop for prop in claimed if prop.is_temporal], result)
+    except (OutOfWork, DeadlineExceeded):
         return Recheck(is_complete=False, seconds=time.perf_counter() - start)
     except ConditionError as error:
         _disagree(error.message)
