@@ -31,6 +31,7 @@ from quorate import (
     within,
 )
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import InternalError
 from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits
 from quorate.search.liveness.edge_permutations import EdgePermutations
@@ -192,4 +193,7 @@ def test_comparison_catches_a_quotient_that_forgets_the_permutations(monkeypatch
     model = random_model(2)
     full = check(model, properties=["is_done"], symmetry=False)
     forget_permutations(monkeypatch)
+    with pytest.raises(InternalError, match="the recheck disagrees"):
+        check(model, properties=["is_done"])
+    monkeypatch.setattr("quorate.analyses.check.recheck.recheck.recheck", lambda *_: None)
     assert (full.verdict.name, check(model, properties=["is_done"]).verdict.name) == ("violated", "holds")

@@ -25,7 +25,7 @@ def run_past_departures(check: SuiteCheck, run: Callable[[SuiteCheck], CheckOutc
     while (departure := _find_departure(outcome)) is not None:
         departures.append(departure)
         outcome = run(check.without(item.rule for item in departures))
-    return replace(outcome, check=check, departures=tuple(departures))
+    return replace(outcome, check=replace(outcome.check, waived=check.waived), departures=tuple(departures))
 
 
 def _find_departure(outcome: CheckOutcome) -> RuleDeparture | None:

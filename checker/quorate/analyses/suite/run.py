@@ -102,7 +102,7 @@ def run_suite(
             return is_interrupted()
 
         cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
-        check_run = _CheckRun(baselines, previous, cache, stopped, observer, fail_fast)
+        check_run = _SelectedRun(baselines, previous, cache, stopped, observer, fail_fast)
         outcomes = check_run.run(checks, workers or default_workers())
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
         outcomes += tuple(map(previous.point_at_edit, hunter.find_bugs()))
@@ -172,7 +172,7 @@ def _select_checks(
 
 
 @dataclass
-class _CheckRun:
+class _SelectedRun:
     """The execution of the selected checks."""
 
     baselines: SuiteBaselines

@@ -473,7 +473,8 @@ def test_validation_alone_catches_a_planted_size_fault(model, plant, message, mo
     plant(monkeypatch)
     with pytest.raises(InternalError, match=message):
         attempt(model)
-    monkeypatch.setattr(prover, "validate_encoding", lambda *_, **__: None)
+    monkeypatch.setattr(prover, "validate_changes", lambda *_, **__: {})
+    monkeypatch.setattr(prover, "uncompared_actions", lambda *_: ())
     assert is_proved_outright(model)
 
 

@@ -206,10 +206,15 @@ def long_report(folder, violated, trace, lanes):
 @pytest.mark.parametrize("lanes", [2, 9])
 def test_diagram_is_not_clipped_on_a_desk_and_a_phone_shows_the_failing_step(visit, tmp_path, violated, trace, lanes):
     page = visit(long_report(tmp_path, violated, trace, lanes), viewport=DESK)
+    expect(page.locator(".overview")).to_be_in_viewport()
+    page.locator(".sequence > summary").click()
     drawing = page.locator(".drawing")
+    expect(drawing).to_be_visible()
     assert drawing.evaluate("e => [e.scrollWidth - e.clientWidth, e.scrollHeight - e.clientHeight]") == [0, 0]
     page.set_viewport_size(PHONE)
     expect(page.locator(".two-columns")).to_have_count(0)
+    # The unfolded sequence starts with the failing step.
+    page.locator(".sequence").evaluate("e => e.scrollIntoView({behavior: 'instant'})")
     expect(page.locator(".timeline .ends").first).to_be_in_viewport(ratio=1)
     assert page.locator(".timeline").evaluate("e => e.scrollWidth - e.clientWidth") == 0
 

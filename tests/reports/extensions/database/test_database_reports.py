@@ -231,10 +231,16 @@ def test_explorer_has_no_generated_name():
 def test_baseline_differences_have_no_generated_name(quorate):
     Path("quorate.toml").write_text('[[check]]\nmodel = "db.py:Switch"\n')
     quorate("test", "--update")
-    Path("db.py").write_text(MODELS.replace("row.update(n=1)", "row.delete()"))
+    Path("db.py").write_text(MODELS.replace("row.update(n=1)", "self.rows.filter(n=0).delete()"))
     run = quorate("test")
     assert "UPDATE in switch was removed" in run.out
     assert generated_names(run.out, run.err) == []
+
+
+@pytest.mark.xfail(strict=True, reason="the kernel evaluates a statement's values only if the table has a row")
+def test_deleting_a_missing_row_of_an_empty_table_is_a_failing_step(quorate):
+    Path("db.py").write_text(MODELS.replace("row.update(n=1)", "row.delete()"))
+    assert quorate("check", "db.py:Switch").code == Exit.MODEL_FAULT
 
 
 def test_deadlock_of_a_model_without_properties_suggests_no_invariant(quorate):
