@@ -42,9 +42,10 @@ def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
     return [f"Skipped, use `quorate check`: {names}"] if groups else []
 
 
-def proof_remarks(result: ProofResult) -> Iterator[str]:
+def proof_remarks(result: ProofResult, *, with_uses: bool = True) -> Iterator[str]:
     """Yield the `uses` to add, and the live actions whose encoding was not compared with Python."""
-    yield from map(str, result.incomplete_uses)
+    if with_uses:
+        yield from map(str, result.incomplete_uses)
     if result.uncompared:
         yield f"Validation found no step to compare with Python for {join_names(result.uncompared)}"
 

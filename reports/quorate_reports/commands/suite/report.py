@@ -71,9 +71,11 @@ class SuiteReport:
     def notes(self) -> list[str]:
         result = self.result
         notes = [*result.notes, *(() if result.base is None else result.base.notes)]
-        remarks = [(item.check, line) for item in self.outcomes if item.proof for line in proof_remarks(item.proof)]
         # The reader of a shipped suite cannot edit its `uses`.
-        notes += dict.fromkeys(line for check, line in remarks if check.origin.has_baseline or "uses=[" not in line)
+        remarks = [
+            proof_remarks(item.proof, with_uses=item.check.origin.has_baseline) for item in self.outcomes if item.proof
+        ]
+        notes += dict.fromkeys(line for lines in remarks for line in lines)
         accepted = [loss for update in result.updates for loss in update.accepted]
         notes += [f"accepted: {line}" for line in describe_losses(accepted)]
         if result.left_out:
