@@ -29,7 +29,18 @@ REFERENCE = Path(__file__).parents[2] / "docs" / "reference" / "language"
 PAGES = "\n".join(page.read_text() for page in sorted(REFERENCE.glob("*.md")))
 EXAMPLES = re.sub("#.*", "", " ".join(re.findall(r"```python\n(.*?)```", PAGES, re.DOTALL)))
 # Documented constructs that are excluded: those for variants, proofs, diagrams and analyses other than `check`.
-UNKNOWN = {"with_faults", "violates", "chance", "expected", "refines", "History", "milestone", "linearizable", "Assume"}
+UNKNOWN = {
+    "with_faults",
+    "violates",
+    "chance",
+    "expected",
+    "refines",
+    "milestone",
+    "linearizable",
+    "Assume",
+    "History",
+    "checkpoint",
+}
 LANGUAGE = {name for name in quorate.__all__ if re.search(rf"\b{name}\b", EXAMPLES)} - UNKNOWN
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 
