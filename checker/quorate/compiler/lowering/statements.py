@@ -28,7 +28,7 @@ from quorate.compiler.lowering.values import hoist
 from quorate.compiler.lowering.versions import hoist_new_versions
 from quorate.compiler.source import assigned_names
 from quorate.language.actions import checkpoint, require, within
-from quorate.language.display_hints import DISPLAY_FUNCTIONS
+from quorate.language.display_hints import DISPLAY_FUNCTIONS, record_sql
 from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.history.erasure import is_history_block
 from quorate.language.properties.base import Property
@@ -156,7 +156,7 @@ def _lower_call_statement(ctx: LoweringContext, node: ast.Call) -> list[ir.State
     if isinstance(callee, StaticValue) and callee.value is checkpoint:
         return [_lower_checkpoint(ctx, node)]
     if isinstance(callee, StaticValue) and callee.value in DISPLAY_FUNCTIONS:
-        return _lower_title(ctx, node)
+        return _lower_title(ctx, node, callee.value)
     if isinstance(callee, StaticValue) and isinstance(callee.value, Property):
         callee = Method(callee.value.predicate, None)
     if (
@@ -197,14 +197,16 @@ def _lower_checkpoint(ctx: LoweringContext, node: ast.Call) -> ir.Guard:
     return checkpoint_guard(fact, ctx.new_site(CHECKPOINT, node, is_written=False))
 
 
-def _lower_title(ctx: LoweringContext, node: ast.Call) -> list[ir.Statement]:
+def _lower_title(ctx: LoweringContext, node: ast.Call, function: object) -> list[ir.Statement]:
     """Lower `title(...)`. Only Python formats step titles, but the arguments are evaluated to raise the same
     errors."""
     if not node.args or not isinstance(ctx.lower(node.args[0]), ModelRef):
         raise ctx.error(
             "Q210", "title takes the model as its first argument", node, 'write title(self, "reads", self.job)'
         )
-    if is_generated(node):
+    # A generated title shows values that the step has computed. SQL has the user's own expressions, which Python
+    # evaluates even if no row matches.
+    if is_generated(node) and function is not record_sql:
         return []
     args = [ctx.lower(part) for part in (*node.args[1:], *(keyword.value for keyword in node.keywords))]
     return [

@@ -237,9 +237,14 @@ def test_baseline_differences_have_no_generated_name(quorate):
     assert generated_names(run.out, run.err) == []
 
 
-@pytest.mark.xfail(strict=True, reason="the kernel evaluates a statement's values only if the table has a row")
-def test_deleting_a_missing_row_of_an_empty_table_is_a_failing_step(quorate):
-    Path("db.py").write_text(MODELS.replace("row.update(n=1)", "row.delete()"))
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    "statement",
+    ["row.delete()", "row.update(n=1)", "self.rows.update(n=row.n)", "self.rows.filter(n=row.n).delete()"],
+)
+def test_a_missing_row_fails_in_a_statement_on_an_empty_table(quorate, statement):
+    """The kernel evaluated a statement's values only for each row that it visited."""
+    Path("db.py").write_text(MODELS.replace("row.update(n=1)", f"{statement}; self.rows.all().delete()"))
     assert quorate("check", "db.py:Switch").code == Exit.MODEL_FAULT
 
 
