@@ -240,8 +240,7 @@ def leaders_hold_whole_log(m: Any) -> bool:
     return all(m.held[i][m.term[i]] == len(m.log[i]) for i in m.Server if is_leader(m, i))
 
 
-# `only_leaders_have_matches` is omitted on purpose: a listed lemma must hold, and a correct edit can break that one.
-@invariant(uses=["leaders_hold_whole_log", "leader_terms_are_won"])
+@invariant(uses=["leaders_hold_whole_log", "leader_terms_are_won", "only_leaders_have_matches"])
 def matches_were_held(m: Any) -> bool:
     """A server has held, in the leader's term, every entry up to the leader's matchIndex for it."""
     return all(m.match_index[i][j] <= m.held[j][m.term[i]] for i in m.Server for j in m.Server if is_leader(m, i))

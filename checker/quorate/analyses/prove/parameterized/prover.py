@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
+from itertools import chain
 from typing import Any
 
 import z3
@@ -86,22 +87,35 @@ class ParameterizedProver(Prover):
         super().__init__(build, solver.properties, query_time, stopped, report)
         self._workers = workers
         self._has_failed_with_all = False
+        self._needs_lost_lemma = False
 
     def _dispatch_queries(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
         """Answer queries in batches. Skip a goal's remaining queries once one of its steps is unproved."""
-        # A step that needed a lemma of its `uses` would exhaust every strategy without it.
-        hopeless = {query.goal for query in queries if self._has_lost_used_lemma(query)}
-        yield from ((query, UNSUPPORTED_ANSWER) for query in queries if query.goal in hopeless)
-        failed_goals, waiting = set[int](), [query for query in queries if query.goal not in hopeless]
+        failed_goals = set[int]()
+        waiting = list(queries)
         while waiting:
             batch, waiting = waiting[: self._workers], waiting[self._workers :]
-            for query, answer in self._answer_with_uses(pool, batch):
+            weakened = [query for query in batch if self._has_lost_used_lemma(query)]
+            intact = [query for query in batch if query not in weakened]
+            for query, answer in chain(self._answer_weakened(pool, weakened), self._answer_with_uses(pool, intact)):
                 if query.kind == "step" and answer.status != "yes":
                     failed_goals.add(query.goal)
                 yield query, answer
             if failed_goals:
                 yield from ((query, SKIPPED_ANSWER) for query in waiting if query.goal in failed_goals)
                 waiting = [query for query in waiting if query.goal not in failed_goals]
+
+    def _answer_weakened(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
+        """Try steps with the rest of their `uses`, because the edit that broke a lemma may have made it unnecessary.
+
+        A failure exhausts z3's strategies and weakens further lemmas, so the first one ends these attempts.
+        """
+        for query in queries:
+            answer = UNSUPPORTED_ANSWER
+            if not self._needs_lost_lemma:
+                [(_, answer)] = pool.answers([self.restrict_to_uses(query)], self.stopped)
+                self._needs_lost_lemma = answer.status != "yes"
+            yield query, UNSUPPORTED_ANSWER if self._needs_lost_lemma else answer
 
     def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
         """Retry steps with the `uses` of their `uses`, and only then with all lemmas, which often swamp z3."""
