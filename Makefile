@@ -80,7 +80,7 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models solvers suites copies edits raft-full planted others
+SHARDS := checker conformance models solvers suites copies edits raft-full changes planted others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
@@ -89,7 +89,8 @@ shard.copies      := tests/models/test_every_suite.py::test_copy_has_a_baseline_
 shard.suites      := $(SUITE_TESTS) --deselect=$(shard.copies)
 shard.edits       := tests/models/test_planted_edits.py
 shard.raft-full   := $(addprefix tests/models/test_,raft_full.py raft_full_proof.py)
-shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full))
+shard.changes     := $(addprefix tests/models/test_raft_full_,changes.py progress.py)
+shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(shard.changes))
 shard.planted     := tests/planted
 shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted)
 FULL_TIER := $(PYTEST) --timeout=1500

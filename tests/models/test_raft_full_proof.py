@@ -21,16 +21,17 @@ SWITCHES = ["async_disk", "transfer", "learners", "snapshots", "check_quorum", "
 
 
 @pytest.mark.parametrize(
-    "membership",
+    ("model", "membership"),
     [
-        pytest.param("joint", marks=pytest.mark.slow),
-        pytest.param("single", marks=pytest.mark.full),
-        pytest.param("fixed", marks=pytest.mark.full),
+        pytest.param("raft-full:Widened", "fixed", marks=pytest.mark.full),
+        pytest.param("raft-full", "joint", marks=pytest.mark.slow),
+        pytest.param("raft-full", "single", marks=pytest.mark.full),
+        pytest.param("raft-full", "fixed", marks=pytest.mark.full),
     ],
 )
-def test_suite_proves_the_properties_with_every_feature(membership):
+def test_suite_proves_the_properties_with_every_feature(model, membership):
     proofs = [entry for entry in read_shipped_suite("raft-full").checks if isinstance(entry, ProofCheck)]
-    [entry] = [entry for entry in proofs if entry.parameters["membership"] == membership]
+    [entry] = [entry for entry in proofs if (entry.spec, entry.parameters["membership"]) == (model, membership)]
     assert entry.parameters.items() >= (dict.fromkeys(SIZES, "any") | dict.fromkeys(SWITCHES, "true")).items()
     outcome = run_check(entry)
     assert (outcome.verdict, outcome.problems) == ("proved", ())

@@ -84,7 +84,7 @@ def _run_suite(wanted, only):
     from quorate.data.trace import violation_name
 
     checks = prepare_suite(read_suite(Path("quorate.toml").resolve())).checks
-    checks = [check for check in checks if not isinstance(check, ProofCheck) and only in ("", check.name)]
+    checks = [check for check in checks if not isinstance(check, ProofCheck) and only in ("", check.name, check.label)]
     assert checks, f"the suite has no check {only}"
     found = {"violations": {}, "problems": []}
     for check in checks:

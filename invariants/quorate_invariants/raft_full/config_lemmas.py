@@ -75,7 +75,7 @@ def latest_configs_are_last(m: Any) -> bool:
 
 @lemma(
     "request_terms_are_won leaders_have_term_log entries_have_a_creator snapshots_are_prefixes indexes_are_in_range",
-    "latest_configs_are_logged snapshot_configs_are_latest",
+    "latest_configs_are_logged snapshot_configs_are_latest only_changes_add_configs",
 )
 def sent_configs_are_latest(m: Any) -> bool:
     """A snapshot in the network carries the latest configuration of its entries."""

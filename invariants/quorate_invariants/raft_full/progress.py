@@ -15,13 +15,13 @@ from quorate_invariants.raft_full.safety import is_quorum
 @always_eventually
 def leader_is_elected(m: Any) -> bool:
     """A majority elects a leader (3.4)."""
-    return not has_majority(m) or any(is_leader(m, i) for i in m.Server)
+    return is_excused(m) or any(is_leader(m, i) for i in m.Server)
 
 
 @always_eventually
 def new_entry_is_committed(m: Any) -> bool:
     """A new command is committed on every member that is up (3.5)."""
-    return not has_majority(m) or any(has_replicated_new_entry(m, i) for i in m.Server)
+    return is_excused(m) or any(has_replicated_new_entry(m, i) for i in m.Server)
 
 
 @always_eventually
@@ -31,20 +31,20 @@ def change_finishes(m: Any) -> bool:
     If all servers are up, every further change is also accepted.
     """
     all_accepted = m.membership == m.Membership.FIXED or m.changed == m.changes or len(m.down) > 0
-    return not has_majority(m) or (all_accepted and any(has_final_config(m, i) for i in m.Server))
+    return is_excused(m) or (all_accepted and any(has_final_config(m, i) for i in m.Server))
 
 
 @always_eventually
 def transfer_finishes(m: Any) -> bool:
     """The target of a transfer is elected. A transfer that began during the faults may be aborted instead (3.10)."""
-    return not has_majority(m) or (m.successor is None and all(m.transfer_target[i] is None for i in m.Server))
+    return is_excused(m) or (m.successor is None and all(m.transfer_target[i] is None for i in m.Server))
 
 
 @always_eventually
 def read_is_answered(m: Any) -> bool:
     """The leader accepts reads, and can answer them (6.4)."""
     none_pending = all(m.may_answer_read(i) for i in m.Server if m.read_id[i] > 0 and has_quorum_up(m, i))
-    return not has_majority(m) or (m.reads_begun == m.reads and none_pending)
+    return is_excused(m) or (m.reads_begun == m.reads and none_pending)
 
 
 @always_eventually
@@ -97,3 +97,8 @@ def has_final_config(m: Any, i: Any) -> bool:
     """Return True for a leader that has committed its whole log, and votes in a configuration that is not joint."""
     config = m.config[i]
     return is_leader(m, i) and m.commit_index[i] == len(m.log[i]) and i in config.voters and not config.outgoing
+
+
+def is_excused(m: Any) -> bool:
+    """Return True if the faults prevent progress. A configuration without voters is the protocol's own doing."""
+    return not has_majority(m) and all(len(m.config[i].voters) > 0 for i in m.Server if i not in m.down)

@@ -5,11 +5,13 @@ docs/explanation/raft-proof.md outlines the argument.
 
 from __future__ import annotations
 
+from quorate import Message
 from quorate.language.properties.base import Property
 from quorate_invariants.raft_full import (
     commit_lemmas,
     config_lemmas,
     entry_lemmas,
+    heartbeat_lemmas,
     log_lemmas,
     quorum_lemmas,
     read_lemmas,
@@ -50,3 +52,13 @@ DECLARED = [value for topic in TOPICS for value in vars(topic).values() if isins
 
 # An invariant that follows from later ones in the same state needs no induction step, so conclusions come first.
 LEMMAS = [*GOALS, *reversed(DECLARED)]
+
+
+def lemmas_for(heartbeat: Message) -> list[Property]:
+    """Return the lemmas for a protocol with this declaration of `Heartbeat`, which may carry a commit index."""
+    if "commit" not in heartbeat.fields:
+        return LEMMAS
+    added = [heartbeat_lemmas.heartbeat_commits_are_backed, heartbeat_lemmas.holders_keep_entries_within_term]
+    backed = commit_lemmas.commit_indexes_are_backed
+    extended = lemma(*backed.used_names, *(prop.name for prop in added), "held_within_term_log")(backed)
+    return [*(extended if prop is backed else prop for prop in LEMMAS), *added]

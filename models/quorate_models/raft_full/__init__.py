@@ -47,8 +47,12 @@ from quorate_models.raft_full.bugs.storage import (
     VotesBeforeSync,
 )
 from quorate_models.raft_full.fallbacks import RulesWithFallbacks
+from quorate_models.raft_full.layers.application import DelayedApplication
+from quorate_models.raft_full.layers.applied_configs import AppliedConfigs
+from quorate_models.raft_full.layers.widened import Widened, WidenedAppliedConfigs
 from quorate_models.raft_full.model import RaftFull
 from quorate_models.raft_full.progress import Progress
+from quorate_models.raft_full.recovery import Recovery
 from quorate_models.raft_full.rules import Rules
 from quorate_models.raft_full.stalls import (
     ChecksOneHalfOfJointQuorum,
@@ -71,6 +75,7 @@ __all__ = [
     "AcksBeforeSync",
     "AppendsAfterSteppingDown",
     "AppendsCompactedEntriesAgain",
+    "AppliedConfigs",
     "ChangesBeforeItCommits",
     "ChecksOneHalfOfJointQuorum",
     "CommitStopsAtOlderTerm",
@@ -80,6 +85,7 @@ __all__ = [
     "CountsOldVotes",
     "CountsPreVotes",
     "CountsVotesTwice",
+    "DelayedApplication",
     "DemandsLongerLog",
     "DropsStalePreVote",
     "HeartbeatUndoesBacktracking",
@@ -101,6 +107,7 @@ __all__ = [
     "ReadQuorumTooSmall",
     "ReadsBeforeItCommits",
     "ReadsLocally",
+    "Recovery",
     "RefusesTransferTarget",
     "RejectsConflictingSnapshot",
     "RepeatedAddBlocksChanges",
@@ -120,4 +127,6 @@ __all__ = [
     "TrustsOldAcks",
     "VotesBeforeSync",
     "WaitsAfterRestart",
+    "Widened",
+    "WidenedAppliedConfigs",
 ]

@@ -62,7 +62,7 @@ class ProofHistory(Safety):
     # The lowest term above a server's own that had a winner when the server's pending read began
     deposed_in = History(Map(Server, Option(Term), init=None))
 
-    lemmas = proof.LEMMAS
+    lemmas = proof.lemmas_for(Protocol.Heartbeat)
 
     @init(voters=Set(Server), learners=Set(Server))
     def bootstrap(self, voters, learners):

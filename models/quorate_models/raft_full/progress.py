@@ -1,4 +1,4 @@
-"""Progress of `raft-full`: the cluster recovers from any bounded period of faults.
+"""Progress of `raft-full`: the cluster recovers from any bounded period of faults. The suite checks `recovery.py`.
 
 An execution has two periods. In the first, anything can happen, up to `fault_terms` terms and `fault_entries` entries.
 `stabilize` starts the second, which has the timing that Raft needs for availability (3.9):

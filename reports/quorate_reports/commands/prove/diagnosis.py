@@ -80,6 +80,8 @@ def explain_obligation(obligation: FailedObligation, result: ProofResult) -> Ite
             )
         case Finding.NO_SMALL_COUNTEREXAMPLE:
             yield "z3 found neither a proof nor a counterexample in small instances. The prover may be at its limit."
+            if obligation.actions:
+                yield "If an edit fused two steps, put checkpoint(fact) between them, with the second step's guard."
         case _:
             assert_never(obligation.finding)
     if (bypass := obligation.bypass) is not None:
