@@ -24,6 +24,7 @@ from quorate_models.raft.bugs import (
 )
 from quorate_models.raft.disk import CountsItselfTooSoon, Disks
 from quorate_models.raft.election_record import ElectionRecord, ForgetsOwnVote
+from quorate_models.raft.fallbacks import Figure2WithFallbacks
 from quorate_models.raft.figure2 import Figure2
 from quorate_models.raft.membership import ChangesBeforeItCommits, Membership
 from quorate_models.raft.messages import Raft
@@ -43,6 +44,7 @@ __all__ = [
     "DoubleVote",
     "ElectionRecord",
     "Figure2",
+    "Figure2WithFallbacks",
     "ForgetsItsVote",
     "ForgetsOwnVote",
     "HalfElects",
