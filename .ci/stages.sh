@@ -1,12 +1,13 @@
 # The stages of .ci/run, the most important first. tests/README.md describes them.
 
-REQUIRED=(demo lint types wheel test docs protocols released slow newest lowest playground mac workflows)
+REQUIRED=(demo lint types wheel test docs protocols etcd released slow newest lowest playground mac workflows)
 read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
 OPTIONAL=(wine "${shards[@]/#/full-}")
 
 # These parts of the second tier have stages of their own.
 DOCS_TESTS=(tests/reports/test_{protocol_pages,tutorial,documented_commands}.py)
 PROTOCOL_TESTS=(tests/models/test_{raft_full_proof,planted_edits}.py)
+ETCD_TESTS=(tests/etcd)
 RELEASED_TESTS=(tests/released)
 
 FIRST_TIER="not slow and not full"
@@ -51,11 +52,16 @@ stage_docs() {
 
 stage_protocols() { make test-slow TESTS="${PROTOCOL_TESTS[*]}"; }
 
+stage_etcd() {
+    need_etcd
+    make test-slow TESTS="${ETCD_TESTS[*]}"
+}
+
 stage_released() { make test-slow TESTS="${RELEASED_TESTS[*]}"; }
 
 stage_slow() {
     need_test_programs
-    local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${RELEASED_TESTS[@]}")
+    local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${ETCD_TESTS[@]}" "${RELEASED_TESTS[@]}")
     make test-slow TESTS="${elsewhere[*]/#/--ignore=}"
 }
 
@@ -99,5 +105,6 @@ stage_wine() { .ci/wine; }
 
 stage_full() {
     need_test_programs
+    [[ $1 != others ]] || need_etcd
     make test-full SHARD="$1"
 }

@@ -43,6 +43,11 @@ need_test_programs() {
     export QUORATE_QUINT=$scratch/quint
 }
 
+need_etcd() {
+    need go golang-go
+    [[ -d /usr/share/gocode/src/go.etcd.io/etcd/raft ]] || apt_install golang-etcd-server-dev
+}
+
 need_actionlint() {
     PATH+=:$scratch/actionlint/bin
     if command -v actionlint >/dev/null; then

@@ -20,7 +20,7 @@ jobs:
         stages:
           - demo lint types wheel test workflows
           - docs
-          - protocols released
+          - protocols etcd released
           - slow
           - newest lowest playground mac
     uses: ./.github/workflows/stages.yml

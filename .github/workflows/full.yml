@@ -22,6 +22,7 @@ jobs:
           - full-copies
           - full-edits
           - full-raft-full
+          - full-changes
           - full-planted
           - full-others
     uses: ./.github/workflows/stages.yml
