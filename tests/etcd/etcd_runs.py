@@ -20,7 +20,8 @@ LIBRARY = GOPATH / "src/go.etcd.io/etcd/raft"
 
 # The driver stays within these bounds.
 BOUNDS = {"values": 2, "max_term": 15, "max_log": 15, "late": 31, "crashes": 15, "reads": 15, "changes": 16}
-FEATURES = {"transfer": True, "snapshots": True, "learners": True}
+# These are the values of the proof, whichever options the library has.
+FEATURES = dict.fromkeys(["async_disk", "transfer", "learners", "snapshots", "check_quorum", "pre_vote"], True)
 
 
 def build_driver(folder):
@@ -57,8 +58,8 @@ def record_run(driver, seed, membership, forget):
     command = [driver, f"-seed={seed}", f"-membership={membership}", f"-forget={forget}"]
     output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=not forget).stdout
     settings, *records = map(json.loads, output.splitlines())
-    parameters = {name: settings[name] for name in ("servers", "pre_vote", "check_quorum", "membership")}
-    return parameters, model_events(settings, records)
+    parameters = {name: settings[name] for name in ("servers", "membership")}
+    return parameters, model_events(records)
 
 
 def check_runs(driver, seeds, membership="fixed", forget=""):

@@ -17,29 +17,27 @@ def event(action, **arguments):
     return {"action": action, "arguments": arguments}
 
 
-def model_events(settings, records):
+def model_events(records):
     """Yield the events of a whole run, for `quorate.check_log`."""
     states = {}
     refusals = defaultdict(set)
-
-    def message(real):
-        return real and etcd_values.message(real, check_quorum=settings["check_quorum"])
-
+    network = []
     for record in records:
         i = etcd_values.server(record["server"])
         after = etcd_values.state(record["after"])
-        step = RealStep(i, states.get(i, after), after, [message(real) for real in record["sent"]], refusals[i])
+        m = etcd_values.message(record["message"]) if "message" in record else None
+        sent = [etcd_values.message(real) for real in record["sent"]]
+        step = RealStep(i, states.get(i, after), after, sent, refusals[i])
         states[i] = after
-        events = [
-            *step.cause(record["kind"], message(record.get("message")), record.get("read_index")),
-            *step.consequences(),
-            *step.requests(),
-        ]
+        if record["kind"] == "duplicate":
+            network.append(m)
+        elif m:
+            network.remove(m)
+        network += sent
+        events = [*step.cause(record["kind"], m, record.get("read_index")), *step.consequences(), *step.requests()]
         *earlier, last = events or [{}]
         yield from earlier
-        yield last | {"state": {name: {i: value} for name, value in after.items()}}
-    # The model has sent no message that the library did not.
-    yield {"state": {"network": []}}
+        yield last | {"state": {name: {i: value} for name, value in after.items()} | {"network": list(network)}}
 
 
 @dataclass
@@ -67,7 +65,7 @@ class RealStep:
             case "duplicate":
                 yield event("duplicate", m=m)
             case "campaign" if self.sent or self.changes("current_term"):
-                yield event("time_out", i=i)
+                yield event("skip_pre_vote" if self.changes("current_term") else "time_out", i=i)
             case "restart":
                 yield event("crash_with_commit_index", i=i, n=after["commit_index"])
                 if applied > after["snapshot_index"]:
@@ -83,8 +81,8 @@ class RealStep:
 
     def receive(self, m):
         handler = self.reply_handler(m) if m["tag"].endswith("Reply") else self.request_handler(m)
-        if handler == "handle_request_vote" and self.before["role"] == "FOLLOWER":
-            # The voter's lease has expired, if it had one.
+        if handler == "handle_request_vote" and self.before["role"] in ("FOLLOWER", "LEADER"):
+            # The voter's lease has expired, or CheckQuorum is off.
             yield event("step_down", i=self.i)
         # A message that the library ignores is lost.
         yield event(handler or "lose_network", m=m)
@@ -131,10 +129,13 @@ class RealStep:
         i, before, after = self.i, self.before, self.after
         if after["role"] == "FOLLOWER" and self.changes("role") and not self.changes("current_term"):
             yield event("step_down", i=i)
+        if self.changes("current_term"):
+            yield event("flush", i=i)
         if after["role"] != "LEADER":
             return
         for entry in after["log"][len(before["log"]) :]:
             yield self.change(entry["config"]) if entry["config"] else event("client_request", i=i, v=entry["value"])
+            yield event("flush", i=i)
         if self.changes("commit_index"):
             yield event("advance_commit_index", i=i, n=after["commit_index"])
         if self.changes("transfer_target") and before["transfer_target"]:

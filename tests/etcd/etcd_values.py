@@ -38,7 +38,7 @@ def state(real):
     }
 
 
-def message(real, *, check_quorum):
+def message(real):
     """Return a message with all its fields."""
 
     def tagged(tag, **fields):
@@ -49,8 +49,7 @@ def message(real, *, check_quorum):
     is_granted = not real["reject"]
     match real["type"]:
         case "MsgVote":
-            # The flag matters only with CheckQuorum, and the model sets it only then.
-            return tagged("RequestVote", **last_entry, transfer=check_quorum and bool(real["context"]))
+            return tagged("RequestVote", **last_entry, transfer=bool(real["context"]))
         case "MsgVoteResp":
             return tagged("RequestVoteReply", vote_granted=is_granted)
         case "MsgPreVote":

@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.analyses.suite.checks import CheckOrigin, ProofCheck
+from quorate.analyses.suite.design_choices import run_past_departures
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.runner import CheckResources
 
@@ -88,7 +89,10 @@ def _run_suite(wanted, only):
     assert checks, f"the suite has no check {only}"
     found = {"violations": {}, "problems": []}
     for check in checks:
-        outcome = run_check(replace(check, origin=CheckOrigin(folder=check.origin.folder)), CheckResources(threads=1))
+        origin = CheckOrigin(folder=check.origin.folder, notes=check.origin.notes)
+        outcome = run_past_departures(
+            replace(check, origin=origin), lambda one: run_check(one, CheckResources(threads=1))
+        )
         if outcome.is_unexpected_violation and outcome.counterexample is not None:
             found["violations"].setdefault(violation_name(outcome.counterexample), check.name)
         else:

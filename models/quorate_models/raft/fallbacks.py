@@ -9,12 +9,14 @@ class Figure2WithFallbacks(Figure2):
     """`Figure2` with a narrower `higher_terms_adopted`: a server may ignore a candidate to protect its leader (6)."""
 
     def request_vote(self, i, j, answered):
-        """A candidate requests a vote. A server that has never heard of a leader cannot ignore it."""
+        """A candidate requests a vote. Another candidate, or a server in term 0, has no leader to protect."""
         vote = self.voted_for[j]
         may_have_leader = self.term[j] > 0 and self.role[j] != self.Role.CANDIDATE
         super().request_vote(i, j, answered)
         is_ignored = may_have_leader and self.voted_for[j] == vote and j not in self.votes[i]
-        assert is_ignored or self.term[j] >= self.term[i], "a voter without a leader adopts a higher term"
+        if is_ignored:
+            return
+        assert self.term[j] >= self.term[i], "a voter without a leader adopts a higher term"
         assert not answered or self.term[i] >= self.term[j], "a caller adopts the higher term of a response"
 
     def on_append_entries(self, m, answered):

@@ -59,10 +59,6 @@ func (c *cluster) run(steps int) {
 			c.followerStep(s)
 		}
 	}
-	// Every message is then received or lost, so each is compared with the model's.
-	for len(c.network) > 0 {
-		c.lose()
-	}
 }
 
 func (c *cluster) chance(percent int) bool { return c.random.Intn(100) < percent }

@@ -15,6 +15,12 @@ class LooseElections(RaftFull):
         """A server becomes a follower without a leader, for example after a lost election."""
         self.become(i, Role.FOLLOWER)
 
+    @action(i=Protocol.Server)
+    def skip_pre_vote(self, i):
+        """A server starts an election at once. The model with PreVote therefore includes clusters without it."""
+        require(self.role[i] != Role.LEADER and self.may_campaign(i))
+        self.start_election(i)
+
     @receive(Protocol.RequestVote)
     def refuse_vote(self, m):
         """A server refuses its vote, for example because it knows the leader of the term."""
