@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
@@ -13,7 +13,7 @@ from pathlib import Path, PurePosixPath
 from quorate.data.errors import Exit, UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.user_files import write_user_file
-from quorate.language.loading.finder import find_model, installed_model_names
+from quorate.language.loading.finder import find_model, installed_model_names, split_spec
 from quorate_reports.cli.options import argument, option
 from quorate_reports.cli.starter_models import STARTERS, read_starter
 from quorate_reports.text.console import WARN, TextPage
@@ -24,15 +24,17 @@ class NewOptions:
     """Write a small model with a bug to find, or an editable copy of a shipped protocol. Nothing is overwritten.
 
     A copy (quorate new mine --like raft) is a folder with the model, its properties, a suite and its baseline. After
-    an edit, `quorate test` in that folder verifies it again.
+    an edit, `quorate test` in that folder verifies it again. For your own model (--like lock.py), the suite has
+    searches at nearby sizes, and the proof if it passes.
     """
 
     file: Path = argument("PATH", "The Python file for a starter (jobs.py), or the folder for a protocol.", type=Path)
     like: str = option(
         "--like",
-        f"A starter model ({', '.join(STARTERS)}), or a protocol that `quorate examples` lists.  [default: queue]",
+        f"A starter model ({', '.join(STARTERS)}), a protocol that `quorate examples` lists, or your own "
+        "FILE.py.  [default: queue]",
         default="queue",
-        metavar="STARTER or PROTOCOL",
+        metavar="MODEL",
     )
 
 
@@ -41,6 +43,8 @@ def run(options: NewOptions, page: TextPage, errors: TextPage, interrupted: Call
         return _write_starter(options.file, options.like, page)
     if options.like in installed_model_names():
         return _copy_protocol(options.file, options.like, page, errors, interrupted)
+    if split_spec(options.like)[0].endswith(".py"):
+        return _suite_for_model(options.file, options.like, page, errors, interrupted)
     listing = f"the starters are {', '.join(STARTERS)}; `quorate examples` lists the protocols"
     hint = did_you_mean(options.like, [*STARTERS, *installed_model_names()]) or listing
     raise UsageError(f"--like {options.like}: unknown starter or protocol", hint=hint)
@@ -77,9 +81,7 @@ def _copy_protocol(
     from quorate.analyses.suite.shipped import shipped_suite_file
     from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
 
-    if folder.suffix == ".py":
-        hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
-        raise UsageError(f"a copy of {name} is a folder, but {folder} names a Python file", hint=hint)
+    _require_new_folder(folder, name)
     files = protocol_files(name)
     # Only a suite that takes long ships its baseline.
     shipped = shipped_suite_file(name).with_name(f"{name}.lock")
@@ -87,14 +89,48 @@ def _copy_protocol(
     _write_folder(folder, {**files, **baseline})
     if not baseline and (code := _record_baseline(folder, errors, interrupted)) != Exit.HOLDS:
         return code
+    _list_copy(folder, name, files, copied_model_spec(find_model(name)), page)
+    return Exit.HOLDS
+
+
+def _suite_for_model(
+    folder: Path, spec: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
+) -> int:
+    """Copy the user's model into a folder, with a suite and its baseline."""
+    from quorate_reports.commands.new.model_suite import SuiteDraft
+
+    _require_new_folder(folder, spec)
+    draft = SuiteDraft(spec, lambda line: errors.line(("note: ", WARN), line, wraps=False), interrupted)
+    errors.line(f"Trying searches and a proof of {draft.model.__name__}", wraps=False)
+    files = draft.files()
+    # The checks take long enough for something else to have filled the folder.
+    _require_new_folder(folder, spec)
+    _write_folder(folder, files)
+    code = _record_baseline(folder, errors, interrupted)
+    if code == Exit.HOLDS:
+        _list_copy(folder, spec, files, draft.copied_spec, page)
+    return code
+
+
+def _require_new_folder(folder: Path, name: str) -> None:
+    if folder.suffix == ".py":
+        hint = shell.join_command(["quorate", "new", str(folder.with_suffix("")), "--like", name])
+        raise UsageError(f"a copy of {name} is a folder, but {folder} names a Python file", hint=hint)
+    try:
+        if os.path.lexists(folder) and (not folder.is_dir() or any(entry.name != ".git" for entry in folder.iterdir())):
+            raise UsageError(f"{folder} already exists and is not an empty folder", hint="choose another name")
+    except OSError as error:
+        raise UsageError(f"cannot write {folder}: {error.strerror}") from None
+
+
+def _list_copy(folder: Path, name: str, files: Iterable[PurePosixPath], model: str, page: TextPage) -> None:
     page.line(f"Wrote {folder}, a copy of {name}:")
     for path in (*files, "quorate.lock"):
         if not str(path).endswith("__init__.py"):
             page.verbatim(str(path), indent=2)
     page.blank()
-    page.line(f"The model is {copied_model_spec(find_model(name))}.")
+    page.line(f"The model is {model}.")
     page.verbatim(f"Verify it after each edit:  {shell.with_working_dir(str(folder), 'quorate test')}")
-    return Exit.HOLDS
 
 
 def _record_baseline(folder: Path, errors: TextPage, interrupted: Callable[[], bool] | None) -> Exit:
@@ -110,15 +146,13 @@ def _record_baseline(folder: Path, errors: TextPage, interrupted: Callable[[], b
     return code
 
 
-def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:
+def _write_folder(folder: Path, files: Mapping[PurePosixPath, str | bytes]) -> None:
     """Write all files into a new or empty folder, or none of them. Raises UsageError."""
     try:
-        if os.path.lexists(folder) and (not folder.is_dir() or any(entry.name != ".git" for entry in folder.iterdir())):
-            raise UsageError(f"{folder} already exists and is not an empty folder", hint="choose another name")
         try:
             for path, text in files.items():
                 (folder / path).parent.mkdir(parents=True, exist_ok=True)
-                write_user_file(folder / path, text.encode(), replaces="nothing")
+                write_user_file(folder / path, text.encode() if isinstance(text, str) else text, replaces="nothing")
         except OSError:
             for written in {folder / path.parts[0] for path in files} if folder.is_dir() else ():
                 shutil.rmtree(written) if written.is_dir() else written.unlink(missing_ok=True)

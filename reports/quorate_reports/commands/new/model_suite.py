@@ -1,0 +1,96 @@
+"""The files of a first suite for the user's own model: its sources, searches at nearby sizes, and a proof."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path, PurePosixPath
+
+import quorate
+from quorate.analyses.prove.assumptions import instance_scope
+from quorate.analyses.suite.config import SUITE_FILENAME
+from quorate.data.errors import Exit, LoadError, ParameterError, UsageError
+from quorate.host import shell
+from quorate.language.loading.finder import find_model, split_spec
+from quorate.language.loading.importer import loaded_files
+from quorate.language.model import Model
+from quorate_reports.commands.new.protocol_copy import GITIGNORE, SUITE_HEADER
+
+MAX_NEARBY_STATES = 2_000_000
+"""A nearby size with more states is left out, so that the suite answers in seconds."""
+
+
+class SuiteDraft:
+    """The suite for the model `spec`. `report` receives a line for each check that is tried and left out."""
+
+    def __init__(self, spec: str, report: Callable[[str], None], interrupted: Callable[[], bool] | None) -> None:
+        self.spec = spec
+        self.report = report
+        self.interrupted = interrupted or (lambda: False)
+        self.model = find_model(spec)
+        target, name = split_spec(spec)
+        self.source = Path(target).resolve()
+        self.copied_spec = f"{self.source.name}:{name or self.model.__name__}"
+
+    def files(self) -> dict[PurePosixPath, str | bytes]:
+        """Return the content of each file by relative path. Raises UsageError unless the model passes its check."""
+        sources = self._sources()
+        suite = "\n\n".join([SUITE_HEADER, *self._searches(), *self._proof()]) + "\n"
+        if self.interrupted():
+            raise KeyboardInterrupt
+        return {**sources, PurePosixPath(SUITE_FILENAME): suite, PurePosixPath(".gitignore"): GITIGNORE}
+
+    def _sources(self) -> dict[PurePosixPath, bytes]:
+        """Return the model's file, and the modules beside or below it that it has imported."""
+        folder = self.source.parent
+        if (folder / "__init__.py").is_file():
+            hint = f'write a {SUITE_FILENAME} beside the package, with a [[check]] that has model = "{self.spec}"'
+            raise UsageError(f"{self.source.name} is part of a package, and cannot be copied alone", hint=hint)
+        paths = {self.source, *(path for path in loaded_files() if path.is_relative_to(folder))}
+        return {PurePosixPath(path.relative_to(folder).as_posix()): path.read_bytes() for path in sorted(paths)}
+
+    def _searches(self) -> Iterator[str]:
+        result = quorate.check(self.model, interrupted=self.interrupted)
+        if result.exit_code != Exit.HOLDS and not self.interrupted():
+            message = f"{self.model.__name__} does not pass its check, so it has no baseline to record"
+            raise UsageError(message, hint=shell.join_command(["quorate", "check", self.spec]))
+        yield self._check_table("default size", {})
+        for name, value in _nearby_sizes(self.model()):
+            try:
+                nearby = self.model(**{name: value})
+                result = quorate.check(nearby, max_states=MAX_NEARBY_STATES, interrupted=self.interrupted)
+            except (ParameterError, LoadError):
+                # The model does not exist at this size.
+                continue
+            if result.exit_code == Exit.HOLDS:
+                yield self._check_table(f"{name}={value}", {name: value})
+            elif not self.interrupted():
+                command = shell.join_command(["quorate", "check", self.spec, "-p", f"{name}={value}"])
+                self.report(f"{name}={value} is left out, because its verdict is {result.verdict.name}: {command}")
+
+    def _proof(self) -> Iterator[str]:
+        goals = [prop.name for prop in self.model.model_properties() if prop._is_provable]
+        if not goals or self.interrupted():
+            return
+        result = quorate.prove(self.model, generalize=True, diagnosis_time=0, interrupted=self.interrupted)
+        if result.exit_code == Exit.HOLDS and result.unbounded:
+            yield self._check_table("proof", dict.fromkeys(result.unbounded, "any")) + '\nengine = "prove"'
+        elif not self.interrupted():
+            self.report(f"there is no proof for any size yet: {shell.join_command(['quorate', 'prove', self.spec])}")
+
+    def _check_table(self, name: str, parameters: Mapping[str, int | str]) -> str:
+        lines = ["[[check]]", f"name = {_toml(name)}", f"model = {_toml(self.copied_spec)}"]
+        if parameters:
+            values = (f"{key if key.isascii() else _toml(key)} = {_toml(value)}" for key, value in parameters.items())
+            lines.append(f"parameters = {{ {', '.join(values)} }}")
+        return "\n".join(lines)
+
+
+def _nearby_sizes(model: Model) -> Iterator[tuple[str, int]]:
+    """Yield each integer parameter and node count with its next higher value, and with its next lower one above 1."""
+    for name, value in instance_scope(model).fixed:
+        yield from ((name, other) for other in (value - 1, value + 1) if other > min(value, 1))
+
+
+def _toml(value: int | str) -> str:
+    return json.dumps(value, ensure_ascii=False)

@@ -1,0 +1,65 @@
+"""`quorate new DIR --like FILE.py` turns a user's model into a suite."""
+
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from quorate.data.errors import Exit
+
+MODEL = """\
+from room_rules import has_room
+
+from quorate import Model, Node, Set, action, invariant, require
+
+
+class Room(Model):
+    Guest = Node(2)
+    inside = Set(Guest, init=set())
+
+    @action(g=Guest)
+    def enter(self, g):
+        require(has_room(self))
+        self.inside.add(g)
+
+    @invariant
+    def at_most_one(self):
+        return all(a == b for a in self.inside for b in self.inside)
+"""
+
+
+@pytest.fixture
+def new(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def run(guard):
+        Path("room.py").write_text(MODEL)
+        Path("room_rules.py").write_text(f"def has_room(m):\n    return {guard}\n")
+        return quorate("new", "mine", "--like", "room.py")
+
+    return run
+
+
+def check_names():
+    return [check["name"] for check in tomllib.loads(Path("mine/quorate.toml").read_text())["check"]]
+
+
+@pytest.mark.slow
+def test_the_folder_is_self_contained_and_has_a_proof_and_a_baseline(new, quorate):
+    assert new("not m.inside").code == Exit.HOLDS
+    assert check_names() == ["default size", "Guest=3", "proof"]
+    assert {".gitignore", "quorate.lock"} <= {path.name for path in Path("mine").iterdir()}
+    Path("room_rules.py").unlink()
+    assert quorate("test", "mine").code == Exit.HOLDS
+
+
+@pytest.mark.slow
+def test_a_bug_at_a_nearby_size_is_reported(new):
+    outcome = new("len(m.inside) + 1 < len(m.Guest)")
+    assert "violated: quorate check room.py -p Guest=3" in outcome.err
+    assert check_names() == ["default size"]
+
+
+def test_a_broken_model_gets_no_suite(new):
+    assert "quorate check room.py" in new("True").err
+    assert not Path("mine").exists()
