@@ -14,9 +14,9 @@ from hypothesis import strategies as st
 from sample_sizes import scaled
 
 from quorate.codegen.set_masks import quantifier_to_masks
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.state import State
 from quorate.language.types import SetType
 

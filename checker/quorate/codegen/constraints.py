@@ -19,10 +19,10 @@ from quorate.codegen.llvm.module import I1, I64, BasicBlock, Function, Value, i6
 from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, width
 from quorate.codegen.property_memo import MIN_MEMO_NODES, emit_table_hash
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import read_set, walk_ir
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.host.digest import digest
 
 _ID_BITS = 12

@@ -16,9 +16,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import inline_locals, locals_read, read_set, walk_ir, write_set
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.types import BagType, IntType, NodeType, SetType, Type
 
 MIN_FILTER_DOMAIN = 4

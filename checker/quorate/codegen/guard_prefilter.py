@@ -22,10 +22,10 @@ from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
 from quorate.codegen.packing.layout import WORD, StateLayout, is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
-from quorate.codegen.speculation_safety import may_fail
 from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
+from quorate.compiler.speculation_safety import may_fail
 from quorate.language.types import MapType
 
 MAX_ARGUMENT_VALUES = 8

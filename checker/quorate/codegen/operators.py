@@ -9,9 +9,9 @@ from quorate.codegen.llvm.module import Value, i64
 from quorate.codegen.llvm.words import ALL_BITS, fill_words
 from quorate.codegen.packing import access, ranking, sorted_collections
 from quorate.codegen.packing.layout import is_narrow, word_count
-from quorate.codegen.speculation_safety import is_always_defined, may_overflow
 from quorate.compiler import ir
 from quorate.compiler.ops import OPERATORS
+from quorate.compiler.speculation_safety import is_always_defined, may_overflow
 from quorate.language.types import WIDE_INT, SetType, Type, UnionType
 
 

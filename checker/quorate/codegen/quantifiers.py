@@ -21,10 +21,10 @@ from quorate.codegen.loops import nested_loops
 from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, is_narrow, max_code, width
 from quorate.codegen.set_masks import ElementMask, MaskedQuantifier, MaskLookup, quantifier_to_masks
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read
 from quorate.compiler.lowering.coercion import BOOL
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.host.digest import digest
 
 

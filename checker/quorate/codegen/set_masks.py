@@ -14,10 +14,10 @@ from typing import Any
 from quorate.codegen.collections import element_type_and_offset
 from quorate.codegen.guard_hoisting import conjuncts
 from quorate.codegen.packing.layout import is_narrow, max_code, word_masks
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, map_children, walk_ir
 from quorate.compiler.lowering.coercion import BOOL
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.types import MapType, OptionType, RecordType, SetType, Type
 
 MAX_TABLE_WORDS = 1024

@@ -27,11 +27,11 @@ from quorate.codegen.llvm.words import differing_bits
 from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import WORD, StateLayout, cell_layout, is_narrow, width
 from quorate.codegen.pointwise_step_invariants import CellPairTable, emit_pair_table, is_pointwise
-from quorate.codegen.speculation_safety import can_speculate
 from quorate.codegen.statements import new_context
 from quorate.codegen.step_memo import StepMemo, shares_step_check
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
+from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.types import MapType
 
 STEP_CHECK = "check_step"

@@ -36,6 +36,14 @@ MODULE_HINTS = {
 }  # fmt: skip
 """Hints by standard library module. Each applies to all functions of its module."""
 
+LIBRARY_HINTS = {
+    "Counter": "count with items.count(x), or with sum(item == x for item in items)",
+    "chain": "write [*first, *second]",
+    "islice": "write list(items)[:n]",
+    "accumulate": "write [sum(items[: k + 1]) for k in range(len(items))]",
+}
+"""Hints for single functions of `collections` and `itertools`, by name."""
+
 FUNCTION_HINTS = {
     "filter": "write a comprehension with an `if`",
     "map": "write a comprehension",
@@ -66,10 +74,9 @@ FUNCTION_HINTS = {
 
 METHOD_HINTS: dict[type[Type], dict[str, str]] = {
     SetType: {
-        "remove": "write {s}.discard({x})",
         "append": "write {s}.add({x})",
         "pop": "take the element as an action argument x: write require(x in {s}) and {s}.discard(x)",
-        "copy": "use an assignment, which copies the value",
+        "copy": "write set({s})",
     },
     SeqType: {
         "popleft": "write {s}.pop(0)",
@@ -80,9 +87,7 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
         "push": "write {s}.append({x})",
         "add": "write {s}.append({x})",
         "appendleft": "write {s} = ({x},) + {s}",
-        "sort": "write {s} = sorted({s}), with the same key= and reverse=",
-        "reverse": "write {s} = {s}[::-1]",
-        "copy": "use an assignment, which copies the value",
+        "copy": "write list({s})",
     },
     MapType: {
         "get": "a Map contains every key, so a default never applies: write {s}[{x}]",
@@ -92,10 +97,9 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
         "update": "write {s}[key] = value for each key",
         "append": "write {s}[key] = value",
         "add": "write {s}[key] = value",
-        "copy": "use an assignment, which copies the value",
+        "copy": "write dict({s})",
     },
     BagType: {
-        "remove": "write {s}.discard({x})",
         "append": "write {s}.add({x})",
         "pop": "take the element as an action argument x: write require(x in {s}) and {s}.discard(x)",
     },
@@ -120,7 +124,10 @@ def hint_for_function(function: Any) -> str | None:
     name = str(getattr(function, "__name__", None) or getattr(function, "name", ""))
     if getattr(builtins, name, None) is function:
         return FUNCTION_HINTS.get(name)
-    return MODULE_HINTS.get(_top_level_module(function).lstrip("_"))
+    module = _top_level_module(function).lstrip("_")
+    if module in ("collections", "itertools") and name in LIBRARY_HINTS:
+        return LIBRARY_HINTS[name]
+    return MODULE_HINTS.get(module)
 
 
 def hint_for_method(kind: Type, name: str, receiver: str, argument: str) -> str | None:

@@ -16,7 +16,9 @@ from quorate.compiler.compile import compile_model
 from quorate.compiler.compile_error import source_order
 from quorate.compiler.ir_walk import has_assert, read_set, write_set
 from quorate.compiler.lint_timers import crashed_timer_warnings
+from quorate.compiler.local_copies import stale_read_warnings
 from quorate.compiler.never_enabled import unsatisfiable_guards
+from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph
@@ -26,7 +28,7 @@ from quorate.language.model import Model, user_classes, with_history
 from quorate.language.params import Constant
 from quorate.language.reserved_names import is_dunder
 from quorate.language.source.locations import attributes_in_conditions
-from quorate.language.source.parse_cache import parse_file, referenced_names
+from quorate.language.source.parse_cache import find_function_def, parse_file, referenced_names
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import loss_actions
 
@@ -106,9 +108,22 @@ def lint_warnings(model: Model, system: ir.System) -> tuple[Diagnostic, ...]:
     """Return warnings about valid but probably unintended code. `system` must include all of the model's properties."""
     general = [*missing_init_warnings(model), *_lint_variables(model, system), *_lint_decorators(model)]
     per_action = [*_lint_dead_guards(model, system), *_lint_guards_after_writes(model, system)]
-    general += crashed_timer_warnings(model, system)
+    general += hidden_bug_warnings(model, system)
     per_action += no_op_warnings(model, system).values()
     return tuple(sorted(dict.fromkeys([*general, *per_action]), key=source_order))
+
+
+def hidden_bug_warnings(model: Model, system: ir.System) -> tuple[Diagnostic, ...]:
+    """Return the warnings about code that can hide a violation, whichever properties `system` has."""
+    return (*crashed_timer_warnings(model, system), *_lint_local_copies(model))
+
+
+def _lint_local_copies(model: Model) -> Iterator[Diagnostic]:
+    for owner in user_classes(type(model)):
+        for member in vars(owner).values():
+            method = member.body if isinstance(member, ActionDeclaration) else member
+            if isinstance(method, FunctionType) and (tree := find_function_def(method)) is not None:
+                yield from stale_read_warnings(SourceFunction(method, tree, method.__code__.co_filename))
 
 
 def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:

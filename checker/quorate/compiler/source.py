@@ -81,6 +81,20 @@ class SourceFunction:
                     return True
         return False
 
+    def is_iterated(self, expression: ast.expr) -> bool:
+        """Return True if a call, or the property that it stands for, is only looped over or searched."""
+        for node in self.nodes:
+            match node:
+                case (
+                    ast.For(iter=source)
+                    | ast.comprehension(iter=source)
+                    | ast.Call(ast.Attribute(_, "isdisjoint" | "issubset" | "issuperset"), [source])
+                    | ast.Compare(_, [ast.In() | ast.NotIn()], [source])
+                ):
+                    if source is expression or source is getattr(expression, "func", None):
+                        return True
+        return False
+
     def name_span(self) -> Span:
         """Return the span of the function's name in its `def` line."""
         return name_span(self.tree, self.path)

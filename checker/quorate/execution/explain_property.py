@@ -12,6 +12,7 @@ import ast
 import builtins
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from quorate.compiler.source import SourceCache, SourceFunction
@@ -100,6 +101,9 @@ class Explainer:
         code = function.code
         cells = zip(code.__code__.co_freevars, code.__closure__ or (), strict=True)
         env = {**code.__globals__, **{name: cell.cell_contents for name, cell in cells}, **names}
+        if "__class__" in env and function.parameters:
+            # Outside its method, `super()` cannot find its implicit arguments.
+            env["super"] = partial(super, env["__class__"], env.get(function.parameters[0]))
         try:
             result = trace_return(function.tree.body, env, evaluate)
         except Exception:  # noqa: BLE001 - model code may raise anything before it reaches a return

@@ -122,12 +122,7 @@ class UsageHintMeta(type):
         except DeclarationError:
             raise
         except TypeError as error:
-            translated = to_declaration_error(error) or error
-            if cls.__name__ == "Var" and not kwargs and [*map(type, args)] == [enum.EnumMeta]:
-                enum_name = args[0].__name__
-                hint = f"write Var({enum_name}, init={enum_name}.{next(iter(args[0].__members__))})"
-                translated = DeclarationError("Q015", "Var needs init", hint)
-            raise translated from None
+            raise (to_declaration_error(error) or error) from None
 
 
 def _constructor_error(error: BaseException) -> DeclarationError | None:

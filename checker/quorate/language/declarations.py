@@ -32,6 +32,7 @@ from quorate.language.types import (
     as_pattern_class,
     check_field_names,
 )
+from quorate.language.types.records import name_positional_fields
 
 MAX_SIZE = 4096
 """The limit on a map's keys, a collection's capacity, and the possible elements of a set without a capacity."""
@@ -163,6 +164,8 @@ class Declaration(metaclass=UsageHintMeta):
 
 def as_declaration(kind: Any) -> Declaration:
     """Convert a declaration, an `Enum` class, `bool`, a table or `T | None` to a `Declaration`."""
+    if isinstance(kind, Var) and kind.init is UNSET and not kind.durable:
+        return kind.of
     if isinstance(kind, Declaration):
         return kind
     if isinstance(kind, type) and issubclass(kind, enum.Enum):
@@ -306,7 +309,7 @@ class Option(Declaration):
 class Var(Declaration):
     """A state variable of the existing type `of`: `state = Var(Phase, init=Phase.IDLE)`."""
 
-    def __init__(self, of: Any, *, init: Any, durable: bool = False, hidden: bool = False) -> None:
+    def __init__(self, of: Any, *, init: Any = UNSET, durable: bool = False, hidden: bool = False) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
         self.of = as_declaration(of)
 
@@ -342,8 +345,9 @@ class Record(Declaration):
         """Return the concrete type of each field, by name."""
         return {name: resolver.type(field) for name, field in self.fields.items()}
 
-    def __call__(self, **fields: Any) -> Any:
+    def __call__(self, /, *values: Any, **fields: Any) -> Any:
         """Construct a `RecordConstant` in a class body, or a record in a method that calls the type by an alias."""
+        fields = name_positional_fields(self.name, self.fields, values, fields)
         check_field_names(self.name, self.fields, fields)
         if isinstance(kind := type_in_running_model(self), RecordType):
             return kind(**fields)

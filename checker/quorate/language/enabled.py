@@ -25,7 +25,7 @@ from quorate.language.transform.text_templates import parse_expr, parse_statemen
 from quorate.language.types import NetworkType, version_types
 
 MUTATING_METHODS = (
-    *("add", "discard", "remove", "append", "extend", "insert", "clear", "send", "pop", "new"),
+    *("add", "discard", "remove", "append", "extend", "insert", "clear", "send", "pop", "new", "sort", "reverse"),
     *("update", "intersection_update", "difference_update", "symmetric_difference_update"),
 )
 """The methods of collections, networks and version types that modify the state."""
@@ -187,8 +187,12 @@ class _GuardBuilder:
                 return _emit_return_unless(test, True, node)
             case ast.If() if is_history_block(node):
                 return []
+            case ast.Delete():
+                return self.stop_at_write(node)
+            case ast.If(test) if self.may_write(test):
+                self.reject_late_requires([node])
+                return self.stop_at_write(node)
             case ast.If(test, body, orelse):
-                self.may_write(test)
                 then, otherwise = self.rewrite_branches(body, orelse)
                 return [ast.copy_location(ast.If(test, then or _pass_at(node), otherwise), node)]
             case ast.For(target, iterated, body, orelse):
@@ -236,6 +240,8 @@ class _GuardBuilder:
             self.has_require = True
             return _emit_return_unless(arguments[0], False, node)
         if any(callee is known for known in (within, *DISPLAY_FUNCTIONS)):
+            if any(isinstance(part, ast.NamedExpr) for part in ast.walk(call)):
+                raise self.unsupported_error("':=' in a bound or a title", node)
             # Bounds and display hints do not affect whether a step is enabled.
             return []
         helper = self.resolve_helper(call)

@@ -42,6 +42,9 @@ class Expression(metaclass=UsageHintMeta):
     def __sub__(self, other: Any) -> Expression:
         return BinaryExpression(operator.sub, self, other)
 
+    def __neg__(self) -> Expression:
+        return 0 - self
+
     def __rsub__(self, other: Any) -> Expression:
         return BinaryExpression(operator.sub, other, self)
 

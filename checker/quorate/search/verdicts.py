@@ -13,8 +13,7 @@ from quorate.codegen.coverage import condition_sites, decode_coverage
 from quorate.codegen.kernel import Kernel
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import has_assert, write_set
-from quorate.compiler.lint import lint_warnings, no_op_warnings, undecorated_invariants
-from quorate.compiler.lint_timers import crashed_timer_warnings
+from quorate.compiler.lint import hidden_bug_warnings, lint_warnings, no_op_warnings, undecorated_invariants
 from quorate.compiler.never_enabled import is_disabled_by_constant, static_truth
 from quorate.data.errors import Diagnostic, Span
 from quorate.data.reasons.coverage_warnings import (
@@ -247,7 +246,7 @@ class CheckResultBuilder:
         """Return the static warnings about the model's source, except those with an `excluded` code."""
         if len(self.selected) < len(self.model._meta.model_properties()):
             # Unread variables can be identified only if every property was compiled.
-            return tuple(crashed_timer_warnings(self.model, self.kernel.system))
+            return hidden_bug_warnings(self.model, self.kernel.system)
         diagnostics = lint_warnings(self.model, self.kernel.system)
         return tuple(warning for warning in diagnostics if warning.code not in excluded and warning.span is not None)
 

@@ -10,8 +10,7 @@ from itertools import zip_longest
 from quorate.analyses.reduce.group_search import GroupSearch, with_stop_reason
 from quorate.analyses.reduce.groups import ConeGroup, group_by_cone, merge_nested
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.lint import lint_warnings
-from quorate.compiler.lint_timers import crashed_timer_warnings
+from quorate.compiler.lint import hidden_bug_warnings, lint_warnings
 from quorate.data.errors import UsageError, join_names
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Symmetry
@@ -158,7 +157,7 @@ def _sum_symmetry(reports: Sequence[Symmetry]) -> Symmetry:
 def _without_coverage(result: CheckResult, build: ModelBuild, properties: tuple[Property, ...]) -> CheckResult:
     """Replace the coverage of a single search with the static warnings about the full model."""
     is_everything = len(properties) == len(build.model._meta.model_properties())
-    find_warnings = lint_warnings if is_everything else crashed_timer_warnings
+    find_warnings = lint_warnings if is_everything else hidden_bug_warnings
     warnings = find_warnings(build.model, build.system(properties))
     suspicions = tuple(warning for warning in warnings if warning.code != "Q904" and warning.span is not None)
     return replace(result, actions=(), coverage=(), unchanged=(), suspicions=suspicions)

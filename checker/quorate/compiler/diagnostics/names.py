@@ -61,7 +61,7 @@ def lead(self, i):
         """\
 @invariant
 def quorum_votes(m):
-    return all(len(m.votes[i]) > m.servers / 2 for i in m.Server)
+    return all(len(m.votes[i]) > m.servers / 2 + 1 for i in m.Server)
 #                                ^^^^^^^^^^^^^
 """,
     ),
@@ -219,12 +219,12 @@ def vote(self, i, j):
     ),
     Entry(
         "Q207",
-        "positional field in a constructor",
-        "Pass fields by keyword.",
+        "too many fields in a constructor",
+        "Pass each field once, by keyword or in the declared order.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
-    self.network.send(self.Vote(i, j, 1))
+    self.network.send(self.Vote(i, j, 1, 0))
 #                               ^
 """,
     ),

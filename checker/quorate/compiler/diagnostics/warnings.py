@@ -135,4 +135,24 @@ class CrashingPulse(with_faults(Pulse, crash=1)):
     pass
 """,
     ),
+    Entry(
+        "Q910",
+        "read of a stale local copy",
+        "A local is a snapshot of the state, and does not see later writes. Read the new value through `self`. To keep "
+        "the old contents of a collection on purpose, copy it with `set(...)` or `list(...)`.",
+        """\
+class Terms(Model):
+    Peer = Record(term=Int(0, 1))
+    peer = Var(Peer, init=Peer(term=0))
+    announced = Int(0, 1, init=0)
+
+    @action()
+    def campaign(self):
+        me = self.peer
+        require(me.term == self.announced)
+        self.peer.term = 1
+        self.announced = me.term
+        #                ^^^^^^^
+""",
+    ),
 )

@@ -9,12 +9,16 @@ from types import FunctionType
 from typing import Any, cast
 
 from quorate.compiler import ir
+from quorate.compiler.local_copies import replacement_hint
+from quorate.compiler.local_ownership import owns_collection
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.calls import resolve_callee
 from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, non_optional
 from quorate.compiler.lowering.constant_lookups import unzip_dict
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.deletion import expand_slice_write
 from quorate.compiler.lowering.functions import assign_name, inline_call
+from quorate.compiler.lowering.local_collections import extend_local_list
 from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.lowering.state_writes import has_variant_on_path, lower_target, set_variant_field
 from quorate.compiler.lowering.tuples import is_mixed_tuple
@@ -33,6 +37,8 @@ def split_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> lis
     """Expand `x = s.pop(i)` or `a, b = pair` into simpler statements. Return [] for other assignments."""
     if isinstance(target, ast.Tuple | ast.List):
         return _expand_unpacking(ctx, target, value)
+    if expanded := expand_slice_write(ctx, target, value):
+        return expanded
     match value:
         case ast.Call(ast.Attribute(sequence, "pop"), arguments, []) if len(arguments) <= 1:
             owner = ctx.lower(sequence)
@@ -96,7 +102,7 @@ def lower_assign(ctx: LoweringContext, target: ast.expr, value: ast.expr) -> lis
     if isinstance(target, ast.Tuple | ast.List | ast.Starred):
         hint = "unpack a sequence or a tuple, or read each part separately"
         raise ctx.unsupported(target, "this form of unpacking", hint, "Q107")
-    helper = None if ctx.pure else _mutating_helper(ctx, value)
+    helper = None if ctx.pure else mutating_helper(ctx, value)
     if helper is not None and isinstance(value, ast.Call):
         # The helper writes to the state first, and then its result is assigned.
         body, result = inline_call(ctx, helper, value)
@@ -124,7 +130,7 @@ def _check_pc_write(ctx: LoweringContext, target: ast.expr, lvalue: ir.Target, s
             raise ctx.error("Q615", f"only the process {name} can advance its own program counter", node, hint)
 
 
-def _mutating_helper(ctx: LoweringContext, node: ast.expr) -> Method | None:
+def mutating_helper(ctx: LoweringContext, node: ast.expr) -> Method | None:
     """Return the model method that `node` calls if that method may write to the state, or else None."""
     if not isinstance(node, ast.Call) or not isinstance(node.func, ast.Attribute):
         return None
@@ -145,6 +151,8 @@ def _assign_local(ctx: LoweringContext, target: ast.Name, value: ast.expr) -> li
         raise ctx.error("Q506", f"{target.id} cannot be assigned", target, "use another name")
     live = isinstance(binding, int) and target.id in ctx.scope.assigned
     lowered = lower_value(ctx, value, ctx.slot_types[binding] if live else None)  # type: ignore[index]
+    if isinstance(lowered.type, SeqType):
+        ctx.scope.list_lengths[target.id] += lowered.type.max_len
     # A name that is unassigned on this path gets a new slot, so its type may differ.
     return [assign_name(ctx, target.id, binding if live else ctx.new_named_slot(), lowered, value)]  # type: ignore[arg-type]
 
@@ -159,8 +167,13 @@ def lower_augmented_assign(ctx: LoweringContext, node: ast.AugAssign) -> list[ir
     if isinstance(node.target, ast.Name):
         kind = lower_value(ctx, reading).type
         if isinstance(non_optional(kind), SetType | SeqType | BagType):
-            hint = f"write {node.target.id} = {ast.unparse(combined)}"
-            raise ctx.unsupported(node, "changing a local collection in place", hint, "Q503")
+            name = node.target.id
+            if not owns_collection(ctx.scope.function, name):
+                hint = replacement_hint(ctx.scope.function, name) or f"write {name} = {ast.unparse(combined)}"
+                raise ctx.unsupported(node, "changing a shared local collection in place", hint, "Q503")
+            is_concatenation = isinstance(kind, SeqType) and isinstance(node.op, ast.Add)
+            if is_concatenation and isinstance(lower_value(ctx, node.value).type, SeqType):
+                return extend_local_list(ctx, node.target, node.value)
     return lower_assign(ctx, node.target, combined)
 
 
@@ -171,6 +184,6 @@ def _may_write_state(node: ast.AST) -> bool:
             return any(isinstance(target, ast.Attribute | ast.Subscript) for target in targets)
         case ast.AugAssign(target) | ast.AnnAssign(target):
             return isinstance(target, ast.Attribute | ast.Subscript)
-        case ast.Expr(ast.Call()):
+        case ast.Expr(ast.Call()) | ast.Delete():
             return True
     return False

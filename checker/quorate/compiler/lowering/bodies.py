@@ -10,7 +10,9 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import signature_error
 from quorate.compiler.compile_error import CascadingError, CompileError
-from quorate.compiler.ir_walk import nesting_depth
+from quorate.compiler.ir_walk import nesting_depth, walk_ir
+from quorate.compiler.list_uses import ListUses
+from quorate.compiler.loop_order import LoopOrder
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, join
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.constant_tables import table_literal
@@ -61,6 +63,7 @@ def lower_to_fixpoint(ctx: LoweringContext, code: Callable[..., Any], build: Cal
             _reject_required_keywords(ctx)
             if nesting_depth(result) > MAX_NESTING:
                 raise _nesting_error(ctx)
+            _check_unordered_loops(ctx, result)
         except CompileError as error:
             ctx.record_error(error)
         except RecursionError:
@@ -78,6 +81,19 @@ def lower_to_fixpoint(ctx: LoweringContext, code: Callable[..., Any], build: Cal
         ctx.start_pass()
     ctx.commit_pass()
     return result
+
+
+def _check_unordered_loops(ctx: LoweringContext, part: Any) -> None:
+    """Report each iteration over a Python set whose order may affect the action or property."""
+    variables = list(ctx.model._meta.variables.items())
+    for node in walk_ir(part) if ctx.unordered_loops else ():
+        match node:
+            case ir.For(slot) if slot in ctx.unordered_loops and LoopOrder(node, part, variables).order_dependence():
+                ctx.record_error(ctx.unordered_loops[slot])
+            case ir.Fold(_, "seq", loops):
+                errors = [ctx.unordered_loops[loop.slot] for loop in loops if loop.slot in ctx.unordered_loops]
+                if errors and ListUses(part).is_order_observed(node):
+                    ctx.record_error(errors[0])
 
 
 def _reject_required_keywords(ctx: LoweringContext) -> None:

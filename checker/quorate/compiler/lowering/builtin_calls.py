@@ -15,7 +15,7 @@ from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, in
 from quorate.compiler.lowering.collection_methods import record_copy_hint
 from quorate.compiler.lowering.collections import (
     build_tuple,
-    check_iteration_order,
+    defer_order_check,
     domain_type,
     element_type,
     length_limit,
@@ -23,12 +23,18 @@ from quorate.compiler.lowering.collections import (
     lower_cardinality,
     universal_set_type,
 )
+from quorate.compiler.lowering.combinatorics import COMBINATORS
 from quorate.compiler.lowering.comprehensions import lower_comprehension_as, lower_quantifier
 from quorate.compiler.lowering.conditions import lower_condition, truth_value
 from quorate.compiler.lowering.constant_lookups import expand_table
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
-from quorate.compiler.lowering.functions import bind_builtin_arguments, positional_args
+from quorate.compiler.lowering.functions import (
+    bind_builtin_arguments,
+    called_builtin,
+    positional_args,
+    split_key_function,
+)
 from quorate.compiler.lowering.iterators import ITERATORS, is_only_iterable
 from quorate.compiler.lowering.loops import loop_over, lower_elements, max_iterations, nested_scope
 from quorate.compiler.lowering.next_call import lower_next
@@ -56,6 +62,8 @@ SUPPORTED_BUILTINS = (any, all, sum, min, max, len, set, frozenset, list, tuple,
 
 
 def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected: Type | None) -> ir.Expr:
+    if function in (any, all, sum, min, max, sorted, set, list, tuple):
+        node = _expand_map_argument(ctx, node)
     if function in (any, all):
         return _lower_any_all(ctx, function.__name__, node)
     if function is sum:
@@ -74,7 +82,11 @@ def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected:
         return lower_value(
             ctx, desugar.fromkeys_as_comprehension(node, bound["iterable"], bound.get("value")), expected
         )
-    if function in ITERATORS:
+    if function is dict and len(node.args) == 1 and not node.keywords:
+        mapping = None if is_only_iterable(ctx, node.args[0]) else lower_value(ctx, node.args[0])
+        if mapping is not None and isinstance(mapping.type, MapType):
+            return ir.Do(tag_native(dict, mapping.type, mapping.type.value_type), (), mapping)
+    if function in (*ITERATORS, *COMBINATORS):
         message = f"{function.__name__}(...) can only be iterated over"
         raise ctx.error("Q405", message, node, f"write list({ast.unparse(node)})")
     if function not in SUPPORTED_BUILTINS:
@@ -110,6 +122,17 @@ def lower_builtin(ctx: LoweringContext, function: Any, node: ast.Call, expected:
             raise ctx.error("Q305", f"int needs an integer or a boolean, got {describe_value(value)}", arguments[0])
         return value
     raise ctx.error("Q210", f"{function.__name__} takes one argument here", node)
+
+
+def _expand_map_argument(ctx: LoweringContext, node: ast.Call) -> ast.Call:
+    """Rewrite `sum(map(f, items))` as `sum(f(x) for x in items)`."""
+    match node.args:
+        case [ast.Call(ast.Name("map"), [function, items], []) as argument] if called_builtin(ctx, argument) is map:
+            name, element = split_key_function(function)
+            clause = ast.comprehension(ast.copy_location(ast.Name(name, ast.Store()), items), items, [], 0)
+            generator = ast.copy_location(ast.GeneratorExp(element, [clause]), argument)
+            return ast.copy_location(ast.Call(node.func, [generator], node.keywords), node)
+    return node
 
 
 def _uncallable_error(ctx: LoweringContext, function: Any, node: ast.Call) -> CompileError:
@@ -158,7 +181,7 @@ def _lower_list(
         return lower_comprehension_as(ctx, builtin, arguments[0], expected)
     with nested_scope(ctx):
         loops, element = loop_over(ctx, arguments[0])
-    check_iteration_order(ctx, loops[-1].domain, arguments[0])
+    defer_order_check(ctx, loops, arguments[0])
     kind = tag_native(builtin, SeqType(element.type, length_limit(ctx, max_iterations(ctx, loops))), element.type)
     return ir.Fold(kind, "seq", loops, element, None, ctx.new_site("capacity", node))
 

@@ -25,6 +25,7 @@ from quorate.language.declarations import Declaration
 from quorate.language.enabled import EnabledError, derive_guard
 from quorate.language.properties.base import Property
 from quorate.language.types import RecordType, Type
+from quorate.language.types.records import name_positional_fields
 
 
 def lower_call(ctx: LoweringContext, node: ast.Call, expected: Type | None) -> Lowered:
@@ -116,9 +117,11 @@ def _resolve_super(ctx: LoweringContext, node: ast.expr) -> tuple[tuple[type, ..
 def _construct_record(ctx: LoweringContext, record: RecordType, node: ast.Call) -> ir.Expr:
     reject_double_star(ctx, node, record.fields)
     call_hint = keyword_call_hint(node, record.fields)
-    if node.args:
-        raise ctx.error("Q207", f"{record.name} takes its fields as keyword arguments", node.args[0], call_hint)
-    values = {keyword.arg: keyword.value for keyword in node.keywords}
+    keywords = {str(keyword.arg): keyword.value for keyword in node.keywords}
+    try:
+        values = name_positional_fields(record.name, record.fields, node.args, keywords)
+    except TypeError as error:
+        raise ctx.error("Q207", str(error), node.args[0], call_hint) from None
     for keyword in node.keywords:
         if keyword.arg not in record.fields:
             hint = did_you_mean(str(keyword.arg), record.fields) or f"its fields are {', '.join(record.fields)}"

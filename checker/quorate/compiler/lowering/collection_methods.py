@@ -6,6 +6,7 @@ import ast
 
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.local_copies import replacement_hint
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import describe_type, int_bounds, non_optional
 from quorate.compiler.lowering.collections import element_type, is_subtype, length_of
@@ -53,6 +54,9 @@ def lower_collection_method(ctx: LoweringContext, node: ast.Call, function: ast.
         return lower_count(ctx, owner, lower_value(ctx, arguments[0], element_type(ctx, kind, node)), node)
     if function.attr == "index" and len(arguments) == 1 and isinstance(kind, SeqType):
         return _lower_index_of(ctx, owner, lower_value(ctx, arguments[0], kind.element), node)
+    native = {SeqType: list, SetType: set}.get(type(kind))
+    if function.attr == "copy" and native and kind.made_as <= {native} and not arguments and not is_network:
+        return lower_value(ctx, desugar.call_builtin(native, function.value))
     if function.attr == "get" and len(arguments) == 1 and isinstance(kind, MapType) and not is_network:
         key = lower_value(ctx, arguments[0], kind.key_type)
         # A map has every key of its key type, so `get` never returns its default for one.
@@ -67,6 +71,7 @@ def lower_collection_method(ctx: LoweringContext, node: ast.Call, function: ast.
         )
     if function.attr in (*MUTATING_METHODS, *desugar.SET_UPDATES, "send", "remove"):
         hint = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on its own line"
+        hint = replacement_hint(ctx.scope.function, ast.unparse(function.value)) or hint
         message = f".{function.attr}() changes the state, so it cannot be used in an expression"
         raise ctx.error("Q505", message, node, hint)
     raise unknown_method_error(ctx, function, kind, node)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import ast
 import enum
+from collections.abc import Iterable
 
 from quorate.compiler import ir
+from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering.coercion import (
     MAX_BITSET_SIZE,
     MAX_SEQ_LENGTH,
@@ -140,9 +142,23 @@ def is_subtype(source: Type, target: Type) -> bool:
 
 def check_iteration_order(ctx: LoweringContext, domain: ir.Domain, node: ast.AST) -> None:
     """Reject iteration over a native Python set, whose order is unspecified."""
-    if isinstance(domain, ir.Elements) and isinstance(domain.container.type, SetType) and domain.container.type.made_as:
-        hint = "iterate over a type, a tuple or a Set variable, and filter with `if`"
-        raise ctx.unsupported(node, "depending on the iteration order of a Python set", hint, "Q111")
+    if _is_python_set(domain):
+        raise _set_order_error(ctx, node)
+
+
+def defer_order_check(ctx: LoweringContext, loops: Iterable[ir.For | ir.Loop], node: ast.AST) -> None:
+    """Allow a statement or a list to iterate over a Python set, if the rest of the code ignores the order."""
+    ctx.unordered_loops |= {loop.slot: _set_order_error(ctx, node) for loop in loops if _is_python_set(loop.domain)}
+
+
+def _is_python_set(domain: ir.Domain) -> bool:
+    kind = domain.container.type if isinstance(domain, ir.Elements) else None
+    return isinstance(kind, SetType) and bool(kind.made_as)
+
+
+def _set_order_error(ctx: LoweringContext, node: ast.AST) -> CompileError:
+    hint = "iterate over a type, a tuple or a Set variable, and filter with `if`"
+    return ctx.unsupported(node, "depending on the iteration order of a Python set", hint, "Q111")
 
 
 def length_of(ctx: LoweringContext, value: ir.Expr) -> ir.Expr:

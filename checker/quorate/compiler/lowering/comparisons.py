@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import math
 
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL, non_optional
@@ -22,7 +23,10 @@ from quorate.compiler.lowering.values import (
     network_type,
     to_constant,
 )
-from quorate.language.types import BoolType, EnumType, NothingType, SetType
+from quorate.language.types import BoolType, EnumType, IntType, NothingType, SetType
+
+MAX_DIVISOR = 100
+MAX_EXACT_NUMERATOR = 2**40
 
 
 def lower_comparison(ctx: LoweringContext, node: ast.Compare) -> ir.Expr:
@@ -38,6 +42,9 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
     if isinstance(op, ast.In | ast.NotIn):
         is_member = lower_membership(ctx, left, right, node)
         return is_member if isinstance(op, ast.In) else ir.Operate(BOOL, "not", (is_member,))
+    if not isinstance(op, ast.Is | ast.IsNot):
+        left, right = _clear_denominator(ctx, left, right)
+        right, left = _clear_denominator(ctx, right, left)
     same = _compare_static(ctx, left, right, by_identity=isinstance(op, ast.Is | ast.IsNot))
     if same is not None and isinstance(op, ast.Eq | ast.Is | ast.NotEq | ast.IsNot):
         return ir.Const(BOOL, same == isinstance(op, ast.Eq | ast.Is))
@@ -54,6 +61,18 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
     if networks is None and isinstance(first.type, SetType) and isinstance(second.type, SetType):
         return compare_sets(ctx, first, op, second, node)
     return compare_order(ctx, first, op, second, node)
+
+
+def _clear_denominator(ctx: LoweringContext, other: ast.expr, quotient: ast.expr) -> tuple[ast.expr, ast.expr]:
+    """Rewrite the operands of `votes > n / 2` as those of `2 * votes > n`. Return any others unchanged."""
+    match quotient:
+        case ast.BinOp(numerator, ast.Div(), ast.Constant(int(divisor)) as factor) if 0 < divisor <= MAX_DIVISOR:
+            kinds = [lower_value(ctx, operand).type for operand in (other, numerator)]
+            # A float cannot represent every large integer. A proof's unbounded integers are mathematical.
+            limit = MAX_EXACT_NUMERATOR if ctx.model._resolver.is_concrete else math.inf
+            if all(isinstance(kind, IntType) and max(-kind.lo, kind.hi) <= limit for kind in kinds):
+                return ast.copy_location(ast.BinOp(factor, ast.Mult(), other), other), numerator
+    return other, quotient
 
 
 def _compare_tuples(

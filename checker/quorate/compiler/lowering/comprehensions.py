@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import ast
+from dataclasses import replace
 
 from quorate.compiler import ir
 from quorate.compiler.builtin_hints import RECORD_HINT
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_range
-from quorate.compiler.lowering.collections import check_iteration_order, is_subtype, length_limit
+from quorate.compiler.lowering.collections import defer_order_check, is_subtype, length_limit
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO, with_prelude
@@ -47,8 +48,7 @@ def lower_comprehension_as(ctx: LoweringContext, builtin: type, node: Comprehens
             check_hashable(ctx, element, "be in a set", node.elt)
             result = infer_set_type(element.type, max_size, expected)
         else:
-            for loop in loops:
-                check_iteration_order(ctx, loop.domain, node)
+            defer_order_check(ctx, loops, node)
     kind = "seq" if isinstance(result, SeqType) else "set"
     native_type = tag_native(builtin, result, element.type)
     return ir.Fold(native_type, kind, loops, element, None, ctx.new_site("capacity", node))
@@ -71,6 +71,12 @@ def _lower_dict_comprehension(ctx: LoweringContext, node: ast.DictComp, expected
     with nested_scope(ctx):
         loops = lower_loops(ctx, node.generators)
         key = lower_value(ctx, node.key)
+        if (
+            isinstance(expected, MapType)
+            and len(loops) == 1
+            and _is_whole_range(ctx, loops[0].domain, expected.key_type)
+        ):
+            loops = [replace(loops[0], domain=ir.AllOf(expected.key_type))]
         covers_type = len(loops) == 1 and not loops[0].conditions and isinstance(loops[0].domain, ir.AllOf)
         if not covers_type or key != ir.Local(key.type, loops[0].slot):
             raise ctx.error(
@@ -85,6 +91,14 @@ def _lower_dict_comprehension(ctx: LoweringContext, node: ast.DictComp, expected
             value = convert(ctx, value, value_type, node.value)
         map_type = tag_native(dict, MapType(key.type, value.type), value.type)
         return ir.Fold(map_type, "map", tuple(loops), value, None, ctx.new_site("range", node))
+
+
+def _is_whole_range(ctx: LoweringContext, domain: ir.Domain, keys: Type) -> bool:
+    """Return True for a constant range over exactly these keys. With free parameters, that may be a coincidence."""
+    match domain, keys:
+        case ir.Range(kind, ir.Const(value=start), ir.Const(value=stop)), IntType(lo=lo, hi=hi):
+            return ctx.model._resolver.is_concrete and kind == keys and (start, stop) == (lo, hi + 1)
+    return False
 
 
 def lower_dict_display(ctx: LoweringContext, node: ast.Dict, expected: Type | None) -> ir.Expr:

@@ -59,11 +59,18 @@ class LoweringContext:
         # True if the bodies of statements with a faulty header are lowered too, only to report their errors.
         self.reports_nested_errors = False
         self.call_stack: list[Any] = []
+        # If set, the named locals from this ordinal on will be numbered differently in the next pass.
+        self.renumbered_from: int | None = None
         self.scope: Scope
         self.start_pass()
 
     def start_pass(self) -> None:
         """Reset the per-pass state, so that the same source gets the same slots, labels and sites again."""
+        if self.renumbered_from is not None:
+            self.inferred_types = {n: kind for n, kind in self.inferred_types.items() if n < self.renumbered_from}
+            self.renumbered_from = None
+        # For the variable of each loop over a Python set, the error to report if the order matters.
+        self.unordered_loops: dict[int, CompileError] = {}
         self.slot_types: list[Type | None] = []
         self.named_slots: dict[int, int] = {}
         self.label_count = 0

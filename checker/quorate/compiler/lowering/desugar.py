@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Container
+from collections.abc import Callable, Container
 from typing import Any, cast
 
 from quorate.compiler.source import assigned_names
-from quorate.language.transform.text_templates import parse_statements, replace_variables
+from quorate.language.transform.text_templates import parse_expr, parse_statements, replace_variables
 
 VIEW_METHODS = ("values", "keys", "items", "of")
 SET_UPDATES = {
@@ -61,7 +61,7 @@ def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
     return result
 
 
-def call_builtin(builtin: type, argument: ast.expr) -> ast.Call:
+def call_builtin(builtin: Callable[..., Any], argument: ast.expr) -> ast.Call:
     """Build `builtin(argument)`. The call embeds the builtin itself, in case the model's file shadows its name."""
     function = ast.copy_location(ast.Constant(cast("Any", builtin)), argument)
     return ast.copy_location(ast.Call(function, [argument], []), argument)
@@ -280,3 +280,32 @@ def mutation_as_operator(owner: ast.expr, method: str, item: ast.expr, location:
         "extend": (ast.Add(), item),
     }.get(method, (None, item))
     return None if operator is None else ast.copy_location(ast.BinOp(owner, operator, operand), location)
+
+
+def reordering_as_value(call: ast.Call, function: ast.Attribute) -> ast.expr | None:
+    """Return a sequence's value after `sort` or `reverse`, or None for any other call."""
+    if function.attr == "sort" and not call.args:
+        result = call_builtin(sorted, function.value)
+        result.keywords = call.keywords
+        return result
+    if function.attr == "reverse" and not call.args and not call.keywords:
+        return parse_expr("S[::-1]", call, {"S": function.value})
+    return None
+
+
+def replace_slice(target: ast.Subscript, bounds: ast.Slice, items: ast.expr | None) -> ast.stmt:
+    """Rewrite `s[a:b] = items`, or `del s[a:b]`, as an assignment to `s`. The bounds must be integers."""
+    parts = {"S": target.value, "A": bounds.lower, "B": bounds.upper, "ITEMS": items}
+    parts["LEN"] = ast.copy_location(ast.Constant(cast("Any", len)), target)
+    parts["MAX"] = ast.copy_location(ast.Constant(cast("Any", max)), target)
+    # A slice that ends before it starts is empty, and the items are inserted at its start.
+    end = "MAX(LEN(S[:A]), LEN(S[:B]))" if bounds.lower else "B"
+    pieces = {"S[:A]": bounds.lower, "ITEMS": items, f"S[{end}:]": bounds.upper}
+    source = " + ".join(piece for piece, needed in pieces.items() if needed) or "()"
+    return make_assign(target.value, parse_expr(source, target, {name: part for name, part in parts.items() if part}))
+
+
+def flatten_starred(starred: ast.expr) -> ast.expr:
+    """Rewrite `*groups` as the set of the elements of all groups."""
+    assert isinstance(starred, ast.Starred)
+    return parse_expr("{item for group in GROUPS for item in group}", starred, {"GROUPS": starred.value})

@@ -92,6 +92,13 @@ def inline_call(ctx: LoweringContext, method: Method, node: ast.Call) -> tuple[B
         if not parameters:
             raise ctx.error("Q210", f"{function.name} has no parameter for self", node)
         scope.names[parameters.pop(0)] = method.owner
+    rest = function.tree.args.vararg
+    if rest is not None and len(node.args) > len(parameters) and not function.code.__defaults__:
+        # `*args` becomes one more parameter, which receives a tuple.
+        packed = ast.copy_location(ast.Tuple(node.args[len(parameters) :], ast.Load()), node)
+        call = ast.Call(node.func, [*node.args[: len(parameters)], packed], node.keywords)
+        node = ast.copy_location(call, node)
+        parameters.append(rest.arg)
     prelude = _bind_arguments(ctx, function.name, parameters, scope, node)
     last = function.tree.body[-1]
     body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
@@ -100,8 +107,10 @@ def inline_call(ctx: LoweringContext, method: Method, node: ast.Call) -> tuple[B
     ctx.call_stack.append(method.function)
     earlier_errors = len(ctx.diagnostics)
     try:
-        if len(body) == 1 and isinstance(last, ast.Return) and last.value is not None:
-            return tuple(prelude), lower_value(ctx, last.value)
+        if len(body) == 1 and not function.local_names and isinstance(last, ast.Return) and last.value is not None:
+            # A range has no value, but a caller that only iterates cannot tell it from a list.
+            is_listed = called_builtin(ctx, last.value) is range and caller.function.is_iterated(node)
+            return tuple(prelude), lower_value(ctx, desugar.call_builtin(list, last.value) if is_listed else last.value)
         statements = lower_function_body(ctx, function)
     finally:
         ctx.call_stack.pop()
@@ -148,6 +157,9 @@ def _bind_arguments(
     defaults = dict(zip(reversed(parameters), values, strict=False)) | scope.function.keyword_defaults
     parameters = [*parameters, *scope.function.keyword_only]
     missing = [param for param in parameters if param not in passed and param not in defaults]
+    if scope.function.variadic_parameters and (unknown or len(node.args) > max_positional):
+        construct = f"passing arguments to the variadic parameter {scope.function.variadic_parameters[-1]}"
+        raise ctx.unsupported(node, construct, f"name each parameter of {name}, without * or **")
     if unknown or duplicates or missing or len(node.args) > max_positional:
         marked = [*parameters[:max_positional], "*", *parameters[max_positional:]]
         shown = marked if scope.function.keyword_only else parameters
@@ -236,10 +248,16 @@ def lower_helper_call(ctx: LoweringContext, method: Method, node: ast.Call) -> i
     """Inline a helper that is called for its value. The helper may not write to the state."""
     was_pure = ctx.pure
     ctx.pure = True
+    earlier_errors = len(ctx.diagnostics)
     try:
         body, result = inline_call(ctx, method, node)
     finally:
         ctx.pure = was_pure
+    if not was_pure and any(error.code == "Q504" for error in ctx.diagnostics[earlier_errors:]):
+        # The helper is valid in an action, so it is this call that must change.
+        ctx.diagnostics[earlier_errors:] = [error for error in ctx.diagnostics[earlier_errors:] if error.code != "Q504"]
+        message = f"{ast.unparse(node.func)} changes the state or has a guard, so it cannot be called in this position"
+        raise ctx.error("Q504", message, node, f"write result = {ast.unparse(node)} first")
     if result is None:
         name = getattr(method.function, "__name__", "this")
         message = f"{name} returns nothing, so it has no value here"

@@ -13,6 +13,7 @@ from quorate.compiler import ir
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import int_bounds, int_range, non_optional
 from quorate.compiler.lowering.collections import length_of
+from quorate.compiler.lowering.combinatorics import called_combinator
 from quorate.compiler.lowering.constant_lookups import expand_table
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ONE, ZERO
@@ -45,7 +46,7 @@ def is_positional(ctx: LoweringContext, source: ast.expr) -> bool:
 
 def is_only_iterable(ctx: LoweringContext, node: ast.expr) -> bool:
     """Return True for an expression that can be iterated over but has no value, such as `range(3)`."""
-    is_iterator = called_builtin(ctx, node) in (range, *ITERATORS)
+    is_iterator = called_builtin(ctx, node) in (range, *ITERATORS) or called_combinator(ctx, node) is not None
     return is_iterator or isinstance(node, ast.GeneratorExp) or desugar.is_view_call(node)
 
 

@@ -14,6 +14,7 @@ from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import int_bounds, int_range
 from quorate.compiler.lowering.collections import domain_type, element_type, length_of, lower_display
+from quorate.compiler.lowering.combinatorics import called_combinator, expand_combinator
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.constant_lookups import expand_table, is_set_of_rows, table_columns
 from quorate.compiler.lowering.context import LoweringContext
@@ -48,19 +49,29 @@ def lower_loops(ctx: LoweringContext, generators: list[ast.comprehension]) -> li
         for condition in generator.ifs:
             conditions = (*conditions, lower_condition(ctx, condition))
             narrow_types(ctx, condition, True)
-        loops += [*outer, replace(loop, conditions=conditions)]
+        loops += [*outer, replace(loop, conditions=(*loop.conditions, *conditions))]
     return loops
 
 
 def _lower_clause(ctx: LoweringContext, target: ast.expr, source: ast.expr) -> tuple[ir.Loop, ...]:
     """Lower one `for` clause of a comprehension, without its filters."""
+    if isinstance(source, ast.Call) and called_combinator(ctx, source):
+        nest = expand_combinator(ctx, source)
+        *outer, inner = lower_loops(ctx, nest.clauses)
+        lets = list(inner.lets)
+        bind_target(ctx, target, tuple(lower_value(ctx, item) for item in nest.items), lets)
+        first = [_single_iteration(ctx, nest.setup)] if nest.setup else []
+        return (*first, *outer, replace(inner, lets=tuple(lets)))
     if not is_positional(ctx, source):
         return (ir.Loop(*bind_loop_target(ctx, target, source), ()),)
     setup: list[ir.Assign] = []
     loop = ir.Loop(*_bind_positions(ctx, target, source, setup), ())
-    # A comprehension has no statements, so a loop with a single iteration evaluates the operands.
-    once = ir.Loop(ctx.new_slot(ZERO.type), ir.Range(ZERO.type, ZERO, ONE), tuple(setup), ())
-    return once, loop
+    return _single_iteration(ctx, setup), loop
+
+
+def _single_iteration(ctx: LoweringContext, setup: list[ir.Assign]) -> ir.Loop:
+    """Return a clause that evaluates operands, because a comprehension has no statements."""
+    return ir.Loop(ctx.new_slot(ZERO.type), ir.Range(ZERO.type, ZERO, ONE), tuple(setup), ())
 
 
 def lower_elements(ctx: LoweringContext, source: ast.expr) -> tuple[tuple[ir.Loop, ...], ir.Expr]:
@@ -116,6 +127,8 @@ def bind_loop_target(
 
     Pass `prelude` if the loop body may write to the state. It receives the snapshots to take before the loop.
     """
+    if called_combinator(ctx, source):
+        source = desugar.call_builtin(list, source)
     if prelude is not None and is_positional(ctx, source):
         return _bind_positions(ctx, target, source, prelude)
     if isinstance(target, ast.Tuple) and (columns := table_columns(ctx, len(target.elts), source)):
@@ -209,6 +222,8 @@ def _lower_iterable(ctx: LoweringContext, source: ast.expr) -> tuple[ir.Domain, 
     lowered = ctx.lower(source)
     if isinstance(lowered, StaticValue):
         return ir.AllOf(domain_type(ctx, lowered, source)), "keys"
+    if isinstance(lowered, ir.Expr) and network_type(ctx, lowered) and not is_fifo_network(ctx, lowered):
+        return ir.Elements(element_type(ctx, lowered.type, source), lowered), "keys"
     value = unwrap(ctx, lower_value(ctx, source), source)
     if isinstance(value.type, MapType):
         return ir.AllOf(value.type.key_type), "keys"

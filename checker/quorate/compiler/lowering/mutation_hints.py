@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import ast
+import re
 
 from quorate.compiler import builtin_hints
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.local_copies import replacement_hint
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import non_optional
 from quorate.compiler.lowering.context import LoweringContext
@@ -27,6 +29,7 @@ def local_mutation_error(
         if method in ("append", "extend"):
             # A local has one maximum length, so it cannot be assigned a longer version of itself.
             hint = f"build it with a comprehension, or use a new name: write longer_{local.id} = {updated}"
+    hint = replacement_hint(ctx.scope.function, local.id) or hint
     return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
 
 
@@ -44,12 +47,15 @@ def hint_for_del(ctx: LoweringContext, target: ast.expr) -> str:
     text = ast.unparse(target)
     if isinstance(target, ast.Name):
         return "remove it: locals are discarded after each step"
+    # Assigning a new value to a copy would compile, but leave the state unchanged.
+    if replacement := replacement_hint(ctx.scope.function, re.split(r"\W", text)[0]):
+        return replacement
     if isinstance(target, ast.Subscript) and isinstance(target.slice, ast.Slice):
         return slice_replacement_hint(target.value, target.slice, None)
     kind = lower_value(ctx, target).type
     owner = lower_value(ctx, target.value).type if isinstance(target, ast.Subscript) else None
     if isinstance(target, ast.Subscript) and isinstance(owner, SeqType):
-        return f"write {ast.unparse(target.value)}.pop({ast.unparse(target.slice)})"
+        return "assign a new sequence, built with slices or a comprehension"
     if isinstance(kind, SetType | SeqType | BagType) and owner is None:
         return f"write {text}.clear()"
     return f"write {text} = None" + ("" if isinstance(kind, OptionType) else ", and declare its type as T | None")

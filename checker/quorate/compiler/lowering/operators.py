@@ -19,11 +19,12 @@ from quorate.compiler.lowering.coercion import (
 from quorate.compiler.lowering.collections import length_limit
 from quorate.compiler.lowering.conditions import lower_condition, negate
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.equality import incomparable_error
 from quorate.compiler.lowering.python_containers import mixes_list_and_tuple, tag_result
-from quorate.compiler.lowering.values import convert, describe_value, lower_value, unwrap, unwrap_optional_of
+from quorate.compiler.lowering.values import convert, describe_value, hoist, lower_value, unwrap, unwrap_optional_of
 from quorate.compiler.ops import OPERATORS, Operator
+from quorate.compiler.speculation_safety import may_fail
 from quorate.language.types import (
     WIDE_INT,
     BoolType,
@@ -91,7 +92,20 @@ def lower_binary(ctx: LoweringContext, node: ast.BinOp, expected: Type | None) -
         return ir.Operate(common, SET_OPERATORS[type(node.op)], pair, ctx.new_site("capacity", node))
     if isinstance(left.type, SeqType) and isinstance(right.type, SeqType) and isinstance(node.op, ast.Add):
         return concatenate(ctx, left, right, node)
+    if left.type == right.type == BOOL and isinstance(node.op, ast.BitOr | ast.BitAnd | ast.BitXor):
+        return _combine_booleans(ctx, node.op, left, right)
     return apply_op(ctx, INFIX_OPERATORS[type(node.op)], (left, right), node)
+
+
+def _combine_booleans(ctx: LoweringContext, operator: ast.operator, left: ir.Expr, right: ir.Expr) -> ir.Expr:
+    """Lower `|`, `&` or `^`. Unlike `or` and `and`, they always evaluate both operands."""
+    prelude: list[ir.Assign] = []
+    if may_fail(right) or isinstance(operator, ast.BitXor):
+        left = hoist(ctx, left, prelude)
+        right = hoist(ctx, right, prelude)
+    if isinstance(operator, ast.BitXor):
+        return with_prelude(prelude, ir.Choose(BOOL, left, negate(right), right))
+    return with_prelude(prelude, ir.Lazy(BOOL, "or" if isinstance(operator, ast.BitOr) else "and", (left, right)))
 
 
 def concatenate(ctx: LoweringContext, left: ir.Expr, right: ir.Expr, node: ast.AST) -> ir.Expr:

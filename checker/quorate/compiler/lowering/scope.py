@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -53,6 +54,10 @@ class Scope:
     result: int | None = None
     break_labels: list[int] = field(default_factory=list)
     continue_labels: list[int] = field(default_factory=list)
+    iterations: int = 1
+    """How often the enclosing loops may run the current statement."""
+    list_lengths: Counter[str] = field(default_factory=Counter)
+    """For each local sequence, the total length of what the statements so far assign and append to it."""
 
 
 @dataclass

@@ -9,16 +9,19 @@ from typing import Any
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.ir_walk import read_set
+from quorate.compiler.local_copies import replacement_hint
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
 from quorate.compiler.lowering.collection_methods import MUTATING_METHODS, unknown_method_error
 from quorate.compiler.lowering.collections import element_type, is_subtype
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
+from quorate.compiler.lowering.deletion import lower_remove
 from quorate.compiler.lowering.functions import positional_args
 from quorate.compiler.lowering.late_messages import guard_send
+from quorate.compiler.lowering.local_collections import lower_local_mutation
 from quorate.compiler.lowering.membership import contains
-from quorate.compiler.lowering.mutation_hints import DECLARE_VARIABLE_HINT, local_mutation_error, slice_replacement_hint
+from quorate.compiler.lowering.mutation_hints import DECLARE_VARIABLE_HINT, slice_replacement_hint
 from quorate.compiler.lowering.operators import concatenate
 from quorate.compiler.lowering.scope import ModelRef
 from quorate.compiler.lowering.unions import replace_field
@@ -37,6 +40,7 @@ from quorate.language.declaration_hints import suggest_declaration
 from quorate.language.properties.base import Property
 from quorate.language.types import (
     WIDE_INT,
+    BagType,
     MapType,
     NetworkType,
     OptionType,
@@ -84,14 +88,16 @@ def lower_target(ctx: LoweringContext, node: ast.expr) -> ir.Target:
                     raise ctx.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
             return ir.Target(kind, parent.variable, (*parent.path, step))
         case ast.Subscript(owner, ast.Slice() as bounds):
-            hint = slice_replacement_hint(owner, bounds, "...")
+            hint = replacement_hint(ctx.scope.function, ast.unparse(owner)) or slice_replacement_hint(
+                owner, bounds, "..."
+            )
             raise ctx.unsupported(node, "assigning to a slice", hint)
     root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
     if root in ctx.scope.poisoned:
         raise CascadingError("Q503", f"{root} has no value because of an earlier error", ctx.span(node))
     if root and root not in ctx.scope.names and root not in ctx.scope.function.local_names:
         raise ctx.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
-    hint = "locals are copies: write to self.variable[...]"
+    hint = replacement_hint(ctx.scope.function, root) or "locals are copies: write to self.variable[...]"
     raise ctx.error("Q503", "only state variables can be modified in place", node, hint)
 
 
@@ -146,7 +152,9 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
     name = function.attr
     owner = as_value(ctx, ctx.lower(function.value), function.value)
     if isinstance(function.value, ast.Name):
-        raise local_mutation_error(ctx, function.value, name, node, owner.type)
+        return lower_local_mutation(ctx, node, function, function.value, owner.type)
+    if isinstance(owner.type, SeqType) and (reordered := desugar.reordering_as_value(node, function)):
+        return _store_collection(ctx, function.value, lower_value(ctx, reordered), node)
     if node.keywords and builtin_hints.hint_for_method(owner.type, name, "", ""):
         raise unknown_method_error(ctx, function, owner.type, node)
     arguments = positional_args(ctx, node)
@@ -162,6 +170,8 @@ def lower_mutating_call(ctx: LoweringContext, node: ast.Call, function: ast.Attr
             ctx, function.value, lower_value(ctx, desugar.set_update_as_value(node, function)), node
         )
     match owner.type, name, arguments:
+        case SetType() | BagType(), "remove", [_]:
+            return lower_remove(ctx, node, function.value)
         case MapType(), "update", [ast.Dict(keys) as entries] if None not in keys:
             return _lower_map_update(ctx, function.value, entries)
     in_variant = isinstance(function.value, ast.Attribute) and has_variant_on_path(ctx, function.value.value)

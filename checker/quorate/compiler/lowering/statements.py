@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from types import FunctionType
 
 from quorate.compiler import builtin_hints, ir
@@ -14,19 +14,20 @@ from quorate.compiler.ir_walk import walk_ir, write_set
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.assignments import lower_assign, lower_augmented_assign, split_assign
 from quorate.compiler.lowering.calls import lower_call, resolve_callee
-from quorate.compiler.lowering.coercion import BOOL
-from quorate.compiler.lowering.collections import check_iteration_order
+from quorate.compiler.lowering.coercion import BOOL, NOTHING
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.context import LoweringContext
-from quorate.compiler.lowering.functions import Body, assign_name, inline_call, lower_return
-from quorate.compiler.lowering.loops import bind_loop_target, nested_scope
-from quorate.compiler.lowering.mutation_hints import hint_for_del
-from quorate.compiler.lowering.scope import Binding, Method, ModelRef, StaticValue
+from quorate.compiler.lowering.control_flow import always_jumps, lower_for, lower_if, names_bound_by
+from quorate.compiler.lowering.deletion import lower_delete
+from quorate.compiler.lowering.functions import Body, inline_call, lower_return
+from quorate.compiler.lowering.leading_effects import split_leading_effect
+from quorate.compiler.lowering.loops import nested_scope
+from quorate.compiler.lowering.scope import Method, ModelRef, StaticValue
 from quorate.compiler.lowering.state_writes import lower_mutating_call
 from quorate.compiler.lowering.unions import narrow_types
 from quorate.compiler.lowering.values import hoist
 from quorate.compiler.lowering.versions import hoist_new_versions
-from quorate.compiler.source import assigned_names
+from quorate.data.errors import Diagnostic
 from quorate.language.actions import checkpoint, require, within
 from quorate.language.display_hints import DISPLAY_FUNCTIONS, record_sql
 from quorate.language.generated_steps import UNCAUGHT
@@ -52,30 +53,73 @@ UNSUPPORTED_STATEMENTS = {
     ast.ClassDef: ("a class inside a method", "make it an Enum or Record of the model", "Q101"),
     ast.Match: ("this destructuring pattern", "write cases such as Job.WAITING, or if / elif", "Q101"),
 }
-JUMP_STATEMENTS = (ast.Return, ast.Break, ast.Continue)
 
 
 def lower_block(ctx: LoweringContext, statements: list[ast.stmt]) -> Body:
     """Lower statements in order, recording each compile error and continuing with the next statement."""
     lowered: list[ir.Statement] = []
-    for statement in statements:
+    for position, statement in enumerate(statements):
+        if always_jumps(lowered[-1:]):
+            return (*lowered, *_lower_unreachable(ctx, statements[position:]))
         try:
             prelude, statement = hoist_new_versions(ctx, statement)
             lowered += [*prelude, *_lower_statement(ctx, statement)]
         except CompileError as error:
             ctx.record_error(error)
-            ctx.scope.poisoned |= set(_names_bound_by(statement))
+            if isinstance(statement, ast.If):
+                _infer_types_from_bodies(ctx, statement)
+            ctx.scope.poisoned |= set(names_bound_by(statement))
             ctx.scope.is_result_poisoned |= any(isinstance(node, ast.Return) for node in ast.walk(statement))
             if isinstance(statement, ast.If | ast.For | ast.While):
                 _report_nested_errors(ctx, statement)
     return tuple(lowered)
 
 
+def _lower_unreachable(ctx: LoweringContext, statements: list[ast.stmt]) -> Body:
+    """Lower code that the parameters make unreachable. Drop it if it reads a local that only other values assign."""
+    with _tentative_errors(ctx) as errors:
+        body = lower_block(ctx, statements)
+    if any(error.code == "Q202" for error in errors):
+        return ()
+    ctx.diagnostics += errors
+    return body
+
+
+def _infer_types_from_bodies(ctx: LoweringContext, statement: ast.If) -> None:
+    """Learn the types that the body assigns, as in `if best is None or entry.term > best.term: best = entry`.
+
+    The condition does not compile while `best` is only known to be None, but will in the next pass.
+    """
+    slots = (ctx.scope.names.get(node.id) for node in ast.walk(statement.test) if isinstance(node, ast.Name))
+    known = {slot: ctx.slot_types[slot] for slot in slots if isinstance(slot, int)}
+    if any(kind is not None and NOTHING in (kind, *kind.parts) for kind in known.values()):
+        first_new = len(ctx.named_slots)
+        with _tentative_errors(ctx):
+            _lower_bodies(ctx, statement)
+        if ctx.renumbered_from is None and any(ctx.slot_types[slot] != kind for slot, kind in known.items()):
+            ctx.renumbered_from = first_new
+
+
+@contextmanager
+def _tentative_errors(ctx: LoweringContext) -> Iterator[list[Diagnostic]]:
+    """Collect the errors of the `with` block, without recording them or letting them poison a name."""
+    saved = ctx.diagnostics, set(ctx.scope.poisoned), ctx.scope.is_result_poisoned
+    ctx.diagnostics = []
+    try:
+        yield ctx.diagnostics
+    finally:
+        ctx.diagnostics, ctx.scope.poisoned, ctx.scope.is_result_poisoned = saved
+
+
 def _report_nested_errors(ctx: LoweringContext, statement: ast.If | ast.For | ast.While) -> None:
     """Lower the bodies of a statement whose header has an error, only to report their errors in the same run."""
-    if not ctx.reports_nested_errors:
+    if ctx.reports_nested_errors:
+        _lower_bodies(ctx, statement)
+    else:
         ctx.has_skipped_bodies = True
-        return
+
+
+def _lower_bodies(ctx: LoweringContext, statement: ast.If | ast.For | ast.While) -> None:
     # A `break` or `continue` needs a label, although the result is discarded.
     ctx.scope.break_labels.append(0)
     ctx.scope.continue_labels.append(0)
@@ -90,6 +134,8 @@ def _report_nested_errors(ctx: LoweringContext, statement: ast.If | ast.For | as
 
 
 def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]:
+    if parts := split_leading_effect(ctx, node):
+        return list(lower_block(ctx, parts))
     match node:
         case ast.Expr(ast.Constant(str() as marker)) if marker.startswith(UNCAUGHT) and is_generated(node):
             # Coverage of this empty branch records whether the search gets here.
@@ -110,11 +156,11 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
         case ast.If() if ctx.model._has_history and is_history_block(node):
             return _lower_history_block(ctx, node)
         case ast.If():
-            return _lower_if(ctx, node)
+            return lower_if(ctx, node)
         case ast.Match() if (branches := desugar.match_to_if(node, ctx.scope.function.read_names)) is not None:
             return list(lower_block(ctx, branches))
         case ast.For():
-            return _lower_for(ctx, node)
+            return lower_for(ctx, node)
         case ast.Return():
             return lower_return(ctx, node)
         case ast.Break():
@@ -125,8 +171,8 @@ def _lower_statement(ctx: LoweringContext, node: ast.stmt) -> list[ir.Statement]
             guard = ir.Guard("assert", lower_condition(ctx, node.test), ctx.new_site("assert", node))
             narrow_types(ctx, node.test, True)
             return [guard]
-        case ast.Delete(targets=[target, *_]):
-            raise ctx.unsupported(node, "del", hint_for_del(ctx, target))
+        case ast.Delete():
+            return lower_delete(ctx, node)
         case ast.Expr(ast.Yield() | ast.YieldFrom() | ast.Await() as value):
             ctx.lower(value)  # Raises the error for this expression.
         case ast.Expr():
@@ -236,112 +282,3 @@ def _lower_history_block(ctx: LoweringContext, node: ast.If) -> list[ir.Statemen
     finally:
         ctx.sees_history = saw_history
     return lowered
-
-
-def _lower_if(ctx: LoweringContext, node: ast.If) -> list[ir.Statement]:
-    condition = lower_condition(ctx, node.test)
-    if isinstance(condition, ir.Const):
-        return list(lower_block(ctx, node.body if condition.value else node.orelse))
-    assigned = set(ctx.scope.assigned)
-    names = dict(ctx.scope.names)
-    narrowed = dict(ctx.narrowed)
-    narrow_types(ctx, node.test, True)
-    then = lower_block(ctx, node.body)
-    then_scope = (ctx.scope.assigned, ctx.scope.names)
-    then_narrowed = ctx.narrowed
-    ctx.scope.assigned = assigned
-    ctx.scope.names = names
-    ctx.narrowed = narrowed
-    narrow_types(ctx, node.test, False)
-    otherwise = lower_block(ctx, node.orelse)
-    # A branch that always jumps away does not affect which names are assigned afterward.
-    if _ends_in_jump(node.orelse):
-        ctx.scope.assigned, ctx.scope.names = then_scope
-        ctx.narrowed = then_narrowed
-    elif not _ends_in_jump(node.body):
-        ctx.narrowed = dict(then_narrowed.items() & ctx.narrowed.items())
-        copies = _merge_branches(ctx, then_scope, node)
-        then = (*then, *copies[0])
-        otherwise = (*otherwise, *copies[1])
-    site = None if is_generated(node) else ctx.new_site("branch", node.test)
-    return [ir.Branch(condition, then, otherwise, site)]
-
-
-def _merge_branches(
-    ctx: LoweringContext, then_scope: tuple[set[str], dict[str, Binding]], node: ast.If
-) -> tuple[Body, Body]:
-    """Merge names assigned in both branches into one slot each (like phi nodes); return each branch's copies."""
-    names = ctx.scope.names
-    then: list[ir.Statement] = []
-    otherwise: list[ir.Statement] = []
-    ctx.scope.assigned &= then_scope[0]
-    for name in sorted(ctx.scope.assigned):
-        then_slot = then_scope[1][name]
-        else_slot = names[name]
-        if then_slot != else_slot:
-            assert isinstance(then_slot, int)
-            assert isinstance(else_slot, int)
-            slot = ctx.new_named_slot()
-            for copies, source in ((then, then_slot), (otherwise, else_slot)):
-                copies.append(assign_name(ctx, name, slot, ctx.read_slot(source, node), node))
-            # If this extended the slot's type, another pass follows and uses the joined type in both copies.
-    return tuple(then), tuple(otherwise)
-
-
-def _lower_for(ctx: LoweringContext, node: ast.For) -> list[ir.Statement]:
-    if node.orelse:
-        raise ctx.unsupported(node.orelse[0], "else after for", "set a local inside the loop")
-    if isinstance(node.iter, ast.Set | ast.SetComp):
-        hint = "use a tuple: the order of a Python set is unspecified"
-        raise ctx.unsupported(node.iter, "a loop over a set literal", hint, "Q111")
-    assigned = set(ctx.scope.assigned)
-    names = dict(ctx.scope.names)
-    prelude: list[ir.Assign] = []
-    slot, domain, lets = bind_loop_target(ctx, node.target, node.iter, prelude)
-    check_iteration_order(ctx, domain, node.iter)
-    changed = {name for statement in node.body for name in _names_bound_by(statement)}
-    copies = _copy_loop_vars(ctx, node.target, assigned, names, changed)
-    for name in changed:
-        # An iteration may see the value from the previous one, so the narrowing no longer holds.
-        binding = ctx.scope.names.get(name)
-        if isinstance(binding, int):
-            ctx.narrowed.pop(binding, None)
-    narrowed = dict(ctx.narrowed)
-    break_label = ctx.new_label()
-    continue_label = ctx.new_label()
-    ctx.scope.break_labels.append(break_label)
-    ctx.scope.continue_labels.append(continue_label)
-    body = lower_block(ctx, node.body)
-    ctx.scope.break_labels.pop()
-    ctx.scope.continue_labels.pop()
-    ctx.scope.assigned = assigned
-    ctx.scope.names = names
-    ctx.narrowed = narrowed
-    return [*prelude, ir.Block(break_label, (ir.For(slot, domain, (*lets, *copies, *body), continue_label),))]
-
-
-def _copy_loop_vars(
-    ctx: LoweringContext, target: ast.expr, assigned: set[str], env: dict[str, Binding], changed: set[str]
-) -> Body:
-    """Copy a loop variable to its own local if the name is assigned before the loop or `changed` in its body."""
-    copies = []
-    for part in ast.walk(target):
-        if isinstance(part, ast.Name) and (part.id in assigned or part.id in changed):
-            old = env[part.id] if part.id in assigned else ctx.new_named_slot()
-            new = ctx.scope.names[part.id]
-            assert isinstance(old, int)
-            assert isinstance(new, int)
-            copies.append(assign_name(ctx, part.id, old, ctx.read_slot(new, target), target))
-    return tuple(copies)
-
-
-def _names_bound_by(statement: ast.stmt) -> Iterator[str]:
-    """Yield the names that a statement binds, including those of nested functions and classes."""
-    yield from assigned_names(ast.walk(statement))
-    for node in ast.walk(statement):
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
-            yield node.name
-
-
-def _ends_in_jump(statements: list[ast.stmt]) -> bool:
-    return bool(statements) and isinstance(statements[-1], JUMP_STATEMENTS)

@@ -122,8 +122,8 @@ class MissingDecorator:
 
 
 @dataclass(frozen=True)
-class StalledTimer:
-    """A timer that a crash keeps from expiring, so that a passing check may have missed what follows the timeout."""
+class HiddenBugWarning:
+    """Code that may have hidden a violation from a passing check, such as a stalled timer or a stale local copy."""
 
     remark: Diagnostic
 
@@ -143,7 +143,7 @@ AdviceNote: TypeAlias = (
     | ChecksNotInBaseline
     | BaselineDiffers
     | MissingDecorator
-    | StalledTimer
+    | HiddenBugWarning
     | BigChecksSkipped
 )
 
@@ -178,7 +178,7 @@ def describe_note(note: AdviceNote) -> str:
             return "if the change is intended, run `quorate test --update` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
-        case StalledTimer(diagnostic):
+        case HiddenBugWarning(diagnostic):
             return f"Warning: {diagnostic.message}; {diagnostic.hint}"
         case BigChecksSkipped(checks):
             return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"

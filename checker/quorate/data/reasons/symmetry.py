@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.errors import join_names
+from quorate.data.errors import Span, join_names
 from quorate.data.fieldless import Fieldless
 
 # -- the options rule it out
@@ -71,6 +72,19 @@ class SymmetryBreak:
     part: str
     node: str
     how: AsymmetryKind
+    span: Span | None = field(default=None, compare=False)
+
+
+SYMMETRIC_REWRITES: dict[AsymmetryKind, str] = {
+    "names one": "choose the node in an @init method, or make it a Party",
+    "lists in order": "build a set, or take the chosen element as an action argument",
+    "any may fail": "write any([...]), which evaluates every element",
+    "all may fail": "write all([...]), which evaluates every element",
+    "ends early": "write any(...) or all(...), or take the node as an action argument",
+    "ends differ": "move the guard before the loop, as require(all(...))",
+    "keeps": "compute the value with max, min or sum without a key, or take the node as an action argument",
+    "same place": "handle one node per step, and take it as an action argument",
+}
 
 
 @dataclass(frozen=True)
@@ -160,3 +174,10 @@ def _describe_symmetry_break(asymmetry: SymmetryBreak) -> str:
             return f"{part} may write a location that other iterations of a loop over {node} also access"
         case _:
             assert_never(asymmetry.how)
+
+
+def advise_on_asymmetry(asymmetry: SymmetryBreak) -> str:
+    """Return the cause of a lost symmetry, with its line and a rewrite."""
+    span = asymmetry.span
+    place = "" if span is None else f" ({Path(span.path).name}:{span.line})"
+    return f"{_describe_symmetry_break(asymmetry)}{place}; {SYMMETRIC_REWRITES[asymmetry.how]}"

@@ -44,7 +44,7 @@ def reads_history(model: Any, roots: Iterable[Any]) -> bool:
 def written_variable(node: ast.AST) -> str | None:
     """Return the attribute, such as `log` in `self.log[i].append(e)`, that an assignment target or a call modifies."""
     match node:
-        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
             target: ast.expr = node
         case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
             target = owner
@@ -85,7 +85,7 @@ class EffectAnalysis:
             match node:
                 case ast.Assert():
                     effect |= StepEffect.ORDINARY
-                case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+                case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                     effect |= self._of_write(node) or StepEffect.ORDINARY
                 case _:
                     effect |= self._of_write(node)

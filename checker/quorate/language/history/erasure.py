@@ -124,6 +124,9 @@ class _HistorySlicer:
                 return self._branches(node, tests, [(case, "body") for case in node.cases], after)
             case ast.For(orelse=[]):
                 return self._loop(node, after)
+            case ast.For():
+                # The `else` block may jump out of an enclosing loop.
+                return node, after.live | after.live_at_jump | _names(node, ast.Load)
             case ast.Return(None | ast.Constant(None)) | ast.Break() | ast.Continue():
                 return None if isinstance(node, after.idle_jumps) else (node, after.live | after.live_at_jump)
             case ast.Expr(ast.Constant()) if is_generated(node):

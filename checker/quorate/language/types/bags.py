@@ -100,6 +100,12 @@ class BagValue(Compound):
 
         self._update(remove_item)
 
+    def remove(self, item: Any) -> None:
+        """Like `discard`, but the step fails if `item` is absent."""
+        if item not in self:
+            raise KeyError(f"{item!r} is not in the bag")
+        self.discard(item)
+
     def clear(self) -> None:
         self._update(lambda current: BagValue(self._type, ()))
 

@@ -140,6 +140,9 @@ class NetworkValue(Compound):
             return (message for queue in self._items._items for message in queue)
         return iter(self._items)
 
+    def __iter__(self) -> Iterator[RecordValue]:
+        return self._in_transit()
+
     def __contains__(self, message: object) -> bool:
         return message in self._items if isinstance(self._items, SetValue) else message in list(self._in_transit())
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -63,7 +63,9 @@ class RecordType(Type):
     def uninitialized_value(self) -> RecordValue:
         return RecordValue(self, tuple(field.uninitialized_value() for field in self.fields.values()))
 
-    def __call__(self, **fields: Any) -> RecordValue:
+    def __call__(self, /, *values: Any, **fields: Any) -> RecordValue:
+        if values:
+            fields = name_positional_fields(self.name, self.fields, values, fields)
         check_field_names(self.name, self.fields, fields)
         return RecordValue(self, tuple(kind.check(fields[name]) for name, kind in self.fields.items()))
 
@@ -207,8 +209,8 @@ class RecordProxyMeta(type):
     def __getattr__(cls, name: str) -> Any:
         return getattr(cls._kind, name)
 
-    def __call__(cls, **fields: Any) -> Any:
-        return cls._kind(**fields)  # type: ignore[operator]
+    def __call__(cls, /, *values: Any, **fields: Any) -> Any:
+        return cls._kind(*values, **fields)  # type: ignore[operator]
 
     def __instancecheck__(cls, value: object) -> bool:
         return cls._kind.__instancecheck__(value)
@@ -276,3 +278,13 @@ class RecordValue(Compound):
         return isinstance(other, RecordValue) and self._type == other._type and self._items == other._items
 
     __hash__ = Compound.__hash__
+
+
+def name_positional_fields(
+    record: str | None, declared: Iterable[str], values: Sequence[Any], keywords: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Return a constructor's arguments by name. Raises TypeError if there are too many, or a field is given twice."""
+    fields = {**dict(zip(declared, values, strict=False)), **keywords}
+    if len(fields) < len(values) + len(keywords):
+        raise TypeError(f"{record} takes each of its fields once: {', '.join(declared)}")
+    return fields

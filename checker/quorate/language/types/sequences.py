@@ -98,9 +98,15 @@ class SeqValue(Compound, Sequence[Any]):
             return SeqValue(self._type, self._items[index])
         return self._read_component(index)
 
-    def __setitem__(self, index: int, value: Any) -> None:
+    def __setitem__(self, index: int | slice, value: Any) -> None:
         self._items[index]  # raise IndexError as a list would
         self._update(lambda current: current._with_component(index, value))
+
+    def __delitem__(self, index: int | slice) -> None:
+        if isinstance(index, slice):
+            self[index] = ()
+        else:
+            self.pop(index)
 
     def __len__(self) -> int:
         return len(self._items)
@@ -162,6 +168,15 @@ class SeqValue(Compound, Sequence[Any]):
     def remove(self, item: Any) -> None:
         """Remove the first occurrence of `item`. The step fails if there is none."""
         self.pop(self.index(item))
+
+    def sort(self, *, key: Callable[[Any], Any] | None = None, reverse: bool = False) -> None:
+        self._update(lambda current: sorted(current, key=key, reverse=reverse))
+
+    def reverse(self) -> None:
+        self._update(lambda current: current[::-1])
+
+    def copy(self) -> list[Any]:
+        return list(self)
 
     def clear(self) -> None:
         self._update(lambda current: SeqValue(self._type, ()))

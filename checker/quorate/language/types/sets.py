@@ -175,6 +175,15 @@ class SetValue(Compound, Set[Any]):
             element = self._type.element.check(item)
             self._update(lambda current: SetValue(self._type, current._items - {element}))
 
+    def remove(self, item: Any) -> None:
+        """Like `discard`, but the step fails if `item` is absent."""
+        if item not in self:
+            raise KeyError(f"{item!r} is not in the set")
+        self.discard(item)
+
+    def copy(self) -> set[Any]:
+        return set(self)
+
     def update(self, *others: Iterable[Any]) -> None:
         self._update(lambda current: current.union(*others))
 

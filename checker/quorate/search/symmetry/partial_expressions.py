@@ -10,9 +10,9 @@ import dataclasses
 from collections import Counter
 from typing import Any, TypeAlias
 
-from quorate.codegen.speculation_safety import always_fits, node_may_fail
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, map_children, walk_ir
+from quorate.compiler.speculation_safety import always_fits, node_may_fail
 from quorate.language.types import OptionType, SeqType
 
 PathFact: TypeAlias = tuple[str, Any, Any]

@@ -8,8 +8,8 @@ from quorate.data.errors import Diagnostic
 from quorate.data.reasons.advice import (
     AdviceNote,
     ExpectedViolationMissed,
+    HiddenBugWarning,
     MissingDecorator,
-    StalledTimer,
     UntakenActions,
 )
 from quorate.data.results import CheckResult
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 def verdict_notes(result: CheckResult, instance: Model) -> tuple[AdviceNote, ...]:
     notes = _missed_bug_note(result, instance), untaken_actions_note(result), _missing_decorator_note(result)
-    return (*(note for note in notes if note), *_stalled_timer_notes(result))
+    return (*(note for note in notes if note), *_hidden_bug_notes(result))
 
 
 def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
@@ -51,9 +51,9 @@ def _missing_decorator_note(result: CheckResult) -> MissingDecorator | None:
     return MissingDecorator(warnings[0]) if warnings and _has_passed(result) else None
 
 
-def _stalled_timer_notes(result: CheckResult) -> list[StalledTimer]:
-    warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code == "Q909"]
-    return [StalledTimer(warning) for warning in warnings if _has_passed(result)]
+def _hidden_bug_notes(result: CheckResult) -> list[HiddenBugWarning]:
+    warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code in ("Q909", "Q910")]
+    return [HiddenBugWarning(warning) for warning in warnings if _has_passed(result)]
 
 
 def _has_passed(result: CheckResult) -> bool:

@@ -16,6 +16,7 @@ from quorate.analyses.prove.lemmas.bound_variables import derived_integers, walk
 from quorate.analyses.prove.lemmas.helper_calls import helper_applications, is_boolean_expression
 from quorate.analyses.prove.lemmas.inlining import HelperInliner
 from quorate.analyses.prove.lemmas.integer_sorts import with_declared_types
+from quorate.analyses.prove.lemmas.quorum_atoms import QUORUM_TEST
 from quorate.analyses.prove.lemmas.vocabulary import AtomTemplate
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
@@ -90,6 +91,7 @@ class _TemplateExtractor:
             ):
                 # For example, which nodes are neighbors.
                 yield _make_template(text, free, 1.0)
+        yield from self._from_branches(function, self_name, free)
         texts = ((guard, self._normalize_source(guard, self_name, free)) for guard in guards)
         conjuncts = [
             f"({text})" if isinstance(guard, ast.BoolOp) else text for guard, text in texts if text is not None
@@ -101,6 +103,14 @@ class _TemplateExtractor:
                 body = " and ".join(relevant).replace(f"FREE{index}_", LOOP_VARIABLES[-1])
                 if FREE_MARKER.search(body):
                     yield _make_template(f"any({body} for {LOOP_VARIABLES[-1]} in m.{domain})", free, CALL_WEIGHT)
+
+    def _from_branches(self, function: SourceFunction, self_name: str, free: FreeTypes) -> Iterator[AtomTemplate]:
+        """Yield the quorum tests in an action's `if` statements. A quorum often persists once it has been reached."""
+        for branch in (node for node in function.nodes if isinstance(node, ast.If)):
+            for leaf in _atomic_conditions(self.inliner.inline(branch.test, self_name)):
+                text = self._normalize_source(leaf, self_name, free)
+                if text is not None and QUORUM_TEST.fullmatch(text):
+                    yield _make_template(text, free, CALL_WEIGHT)
 
     def _is_state_independent(self, text: str) -> bool:
         return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model._meta.parameters(), *derived_integers(self.model)}

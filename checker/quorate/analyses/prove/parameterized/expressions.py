@@ -49,6 +49,7 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.ops import OPERATORS
+from quorate.compiler.search_loops import as_quantifier
 from quorate.language.types import (
     BagType,
     IntType,
@@ -57,6 +58,7 @@ from quorate.language.types import (
     NodeType,
     NothingType,
     OptionType,
+    RecordType,
     SeqType,
     SetType,
     Type,
@@ -111,8 +113,13 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 if slot in self.locals and live is not True:
                     new = ite(live, count_to_term(self.theory, new), count_to_term(self.theory, self.locals[slot]))
                 self.locals[slot] = new
+            case ir.For(_, domain) if (search := as_quantifier(node, self.locals)) and self._is_unbounded(domain):
+                self.exec_statement(search)
             case _:
                 super().exec_statement(node)
+
+    def _is_unbounded(self, domain: ir.Domain) -> bool:
+        return any(variables for variables, *_ in self._domain_shapes(domain))
 
     def iter_domain(self, domain: ir.Domain) -> Iterator[tuple[BoolTerm, Value]]:
         """Unroll a loop into the guard and item of each iteration, or raise CannotEncode."""
@@ -356,7 +363,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 variant = next(((guard, fields) for guard, tag, fields in variants(value) if tag == position), None)
                 self.fail_if(True if variant is None else not_(variant[0]), site)
                 return self.theory.encoding(target).unknown(f"nothing at {site}") if variant is None else variant[1]
-            case MessageType(), UnionType():
+            case RecordType(), UnionType():
                 return TaggedRecord(next(i for i, alt in enumerate(target.options) if alt.name == source.name), value)
         raise CannotEncode(f"unsupported conversion of {source.describe()} to {target.describe()}")
 

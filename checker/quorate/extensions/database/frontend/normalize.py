@@ -82,7 +82,9 @@ class QueryNormalizer:
             later.pop()
         # A simple statement evaluates the query set before it assigns its result.
         between = later if later and hasattr(later[-1], "body") else later[:-1]
-        stores = (n for part in between for n in ast.walk(part) if isinstance(getattr(n, "ctx", None), ast.Store))
+        stores = (
+            n for part in between for n in ast.walk(part) if isinstance(getattr(n, "ctx", None), ast.Store | ast.Del)
+        )
         reads = {ast.unparse(n) for n in ast.walk(node.value) if isinstance(n, ast.expr)}
         for target in stores:
             if isinstance(target, ast.expr) and (changed := ast.unparse(target)) in reads:

@@ -316,7 +316,7 @@ def _catches(handler: ast.ExceptHandler, raised: tuple[str, ...]) -> bool:
 def _is_visible(node: ast.stmt, self_name: str) -> bool:
     """Return True if a Python statement may affect other clients, by writing to the model or by blocking."""
     for child in ast.walk(node):
-        if isinstance(child, ast.Attribute | ast.Subscript) and isinstance(child.ctx, ast.Store):
+        if isinstance(child, ast.Attribute | ast.Subscript) and isinstance(child.ctx, ast.Store | ast.Del):
             base: ast.expr = child
             while isinstance(base, ast.Attribute | ast.Subscript):
                 base = base.value

@@ -1,0 +1,62 @@
+"""The lists whose order nothing observes, because they are used only as multisets."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import Any
+
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.speculation_safety import may_fail
+
+
+class ListUses:
+    """The uses of each expression in one action or property."""
+
+    def __init__(self, part: ir.ActionIR | ir.PropertyIR) -> None:
+        self._parents: dict[int, list[Any]] = defaultdict(list)
+        self._reads: dict[int, list[ir.Local]] = defaultdict(list)
+        for node in walk_ir(part):
+            if isinstance(node, ir.Local):
+                self._reads[node.slot].append(node)
+            children = child_nodes(node)
+            while children:
+                child = children.pop()
+                if isinstance(child, tuple):
+                    children += child
+                else:
+                    self._parents[id(child)].append(node)
+
+    def is_order_observed(self, sequence: ir.Expr) -> bool:
+        """Follow a list through locals and derived lists, and return True unless every use ignores its order."""
+        pending: list[Any] = [sequence]
+        seen = set()
+        while pending:
+            node = pending.pop()
+            if id(node) not in seen:
+                seen.add(id(node))
+                for parent in self._parents[id(node)]:
+                    if (carriers := self._carriers(node, parent)) is None:
+                        return True
+                    pending += carriers
+        return False
+
+    def _carriers(self, node: Any, parent: Any) -> list[Any] | None:
+        """Return the nodes to which `parent` passes on the order of `node`, or None if it may observe that order."""
+        match parent:
+            case ir.Operate(_, "len"):
+                return []
+            case ir.Operate(_, "contains" | "count", (_, item)) if item is not node:
+                return []
+            case ir.Assign(slot):
+                return self._reads[slot]
+            case ir.Do() | ir.Choose() | ir.Elements() | ir.Loop() | ir.Operate(_, "concat"):
+                return [parent]
+            case ir.Fold(_, "seq") if isinstance(node, ir.Loop):
+                return [parent]
+            case ir.Fold(_, "sum" | "min" | "max" | "set") if isinstance(node, ir.Loop):
+                return []
+            case ir.Fold(_, "all" | "any", (first, *others), element) if isinstance(node, ir.Loop):
+                # The order decides whether a quantifier stops before it fails.
+                return None if may_fail((first.lets, first.conditions, *others, element)) else []
+        return None

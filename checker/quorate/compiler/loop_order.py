@@ -1,0 +1,198 @@
+"""Whether the iterations of a loop can run in any order. The analysis is sound but incomplete."""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.lowering.conversion import conversion_operand
+from quorate.compiler.search_loops import as_quantifier
+from quorate.compiler.speculation_safety import may_fail
+from quorate.data.reasons.symmetry import AsymmetryKind
+from quorate.language.types import IntType, RecordType, SeqType, SetType, Type, UnionType
+
+COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
+"""The operators with which a loop can accumulate a result in any order."""
+SUBTRACTIVE_OPERATORS = ("sub", "difference")
+"""The operators that are order-independent only if the accumulator is the first operand."""
+
+
+class LoopOrder:
+    """The analysis of one loop in the action or property `part`, whose model has these `variables`."""
+
+    def __init__(self, loop: ir.For, part: Any, variables: Sequence[tuple[str, Type]]) -> None:
+        self.loop, self.part, self.variables = loop, part, variables
+        self.body = list(walk_ir(loop.body))
+        assigned = Counter(n.slot for n in self.body if isinstance(n, ir.Assign))
+        self.definitions = {n.slot: n.value for n in self.body if isinstance(n, ir.Assign) and assigned[n.slot] == 1}
+        self.varying_slots = {*assigned, loop.slot, *(n.slot for n in self.body if isinstance(n, ir.For | ir.Loop))}
+
+    def order_dependence(self) -> AsymmetryKind | None:
+        """Return the reason why the iteration order may matter, or None if it cannot."""
+        labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
+        if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
+            is_search = as_quantifier(self.loop, self._escaping_locals()) is not None
+            return None if is_search and not may_fail(self.loop.body) else "ends early"
+        if len(self._abort_outcomes()) > 1:
+            return "ends differ"
+        if not all(map(self._is_accumulator, self._escaping_locals())):
+            return "keeps"
+        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
+        if not all(self._has_disjoint_accesses(variable) or self._writes_commute(variable) for variable in written):
+            return "same place"
+        return None
+
+    def _abort_outcomes(self) -> set[Any]:
+        """Return the distinct ways in which an iteration can abort the step: a guard, a bound or a runtime error."""
+        guards = {node.site if node.kind == "within" else node.kind for node in self.body if isinstance(node, ir.Guard)}
+        fails = may_fail(self.loop.body) or any(
+            isinstance(node, ir.Target) and self._indexes_sequence(node) for node in self.body
+        )
+        return (guards - {"assert"}) | ({"fault"} if fails or "assert" in guards else set())
+
+    def _indexes_sequence(self, target: ir.Target) -> bool:
+        """Return True if an assignment target indexes a sequence, which can fail with an index out of range."""
+        kind: Any = self.variables[target.variable][1]
+        for step in target.path:
+            if isinstance(kind, SeqType):
+                return True
+            kind = kind.fields[step] if isinstance(step, str) else kind.value_type
+        return False
+
+    # -- locals
+
+    def _escaping_locals(self) -> list[int]:
+        """Return the slots of the locals that the loop changes and that also occur outside it."""
+        inside, everywhere = _count_local_uses(self.body), _count_local_uses(walk_ir(self.part))
+        return [slot for slot in self.varying_slots if slot != self.loop.slot and everywhere[slot] > inside[slot]]
+
+    def _is_accumulator(self, slot: int) -> bool:
+        """Return True if the loop uses a local only to accumulate with a single order-independent operator."""
+        assigned = [node.value for node in self.body if isinstance(node, ir.Assign) and node.slot == slot]
+        if len(set(assigned)) == 1 and isinstance(assigned[0], ir.Const):
+            # A flag, which the loop sets but does not read
+            return _count_local_uses(self.body)[slot] == len(assigned)
+        operators = {
+            _fold_operator(value, lambda node: isinstance(node, ir.Local) and node.slot == slot) for value in assigned
+        }
+        return len(operators) == 1 and None not in operators and _count_local_uses(self.body)[slot] == 2 * len(assigned)
+
+    # -- state variables
+
+    def _has_disjoint_accesses(self, variable: int) -> bool:
+        """Return True if each iteration reads and writes only its own element of a state variable."""
+        if not isinstance(self.loop.domain, ir.AllOf) and not isinstance(self.loop.domain.container.type, SetType):  # type: ignore[union-attr]
+            return False
+        written = [
+            tuple(map(_path_key, n.path)) for n in self.body if isinstance(n, ir.Target) and n.variable == variable
+        ]
+        paths = [*written, *_read_paths(self.loop.body, variable)]
+        # The keys (i, a) and (b, i) of two iterations can be equal, so the loop variable must have a common position.
+        return bool(set.intersection(*(set(self._positions_of_loop_variable(path)) for path in paths)))
+
+    def _positions_of_loop_variable(self, keys: Sequence[Any]) -> Iterator[tuple[int, ...]]:
+        """Yield the index of each key that is the loop variable, followed by the field indexes if it is in a record."""
+        for index, key in enumerate(keys):
+            match self._resolve_definition(key):
+                case ir.Local(_, self.loop.slot):
+                    yield (index,)
+                case ir.Make(_, fields) | ir.Convert(UnionType(), ir.Make(_, fields)):
+                    yield from ((index, *rest) for rest in self._positions_of_loop_variable(fields))
+
+    def _resolve_definition(self, value: Any) -> Any:
+        """Resolve single-assignment locals, and fields of records built in the loop, to their defining expressions."""
+        match value:
+            case ir.Local(_, slot) if slot in self.definitions:
+                return self._resolve_definition(self.definitions[slot])
+            case ir.Field(_, record, name):
+                resolved = self._resolve_definition(record)
+                if isinstance(resolved, ir.Make) and isinstance(resolved.type, RecordType):
+                    return self._resolve_definition(resolved.fields[list(resolved.type.fields).index(name)])
+        return value
+
+    def _writes_commute(self, variable: int) -> bool:
+        """Return True if all iterations only add to a variable, only remove from it, or store the same value."""
+        reads = sum(1 for _ in _read_paths(self.loop.body, variable))
+        updates = [node for node in self.body if isinstance(node, ir.Update) and node.target.variable == variable]
+        stores = [node for node in self.body if isinstance(node, ir.Store) and node.target.variable == variable]
+        if updates:
+            return not stores and not reads and {node.operator for node in updates} in ({"add"}, {"discard"})
+        if not reads:
+            return len({node.value for node in stores}) == 1 and not self._is_loop_variant(stores[0].value)
+        operators = {_fold_operator(node.value, functools.partial(_reads_target, node.target)) for node in stores}
+        return len(operators) == 1 and None not in operators and reads == len(stores)
+
+    def _is_loop_variant(self, value: ir.Expr) -> bool:
+        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
+        return any(
+            (isinstance(node, ir.Local) and node.slot in self.varying_slots)
+            or (isinstance(node, ir.Variable) and node.index in written)
+            for node in walk_ir(value)
+        )
+
+
+def _count_local_uses(body: Iterable[Any]) -> Counter[int]:
+    """Count the reads and writes of each local slot."""
+    return Counter(node.slot for node in body if isinstance(node, ir.Local | ir.Assign | ir.For | ir.Loop | ir.Choice))
+
+
+def _access_path(value: Any) -> tuple[int | None, tuple[Any, ...]]:
+    """Split an expression like `v[k].f` into its root variable's index (or None) and its keys and field names."""
+    steps: list[Any] = []
+    while isinstance(value, ir.Index | ir.Field):
+        steps.append(value.index if isinstance(value, ir.Index) else value.name)
+        value = value.container if isinstance(value, ir.Index) else value.record
+    return value.index if isinstance(value, ir.Variable) else None, tuple(reversed(steps))
+
+
+def _read_paths(body: Any, variable: int) -> Iterator[tuple[Any, ...]]:
+    stack = [body]
+    while stack:
+        node = stack.pop()
+        root, path = _access_path(node)
+        if root == variable:
+            yield path
+            stack += [step for step in path if not isinstance(step, str)]
+        else:
+            stack += child_nodes(node)
+
+
+def _reads_target(target: ir.Target, value: ir.Expr) -> bool:
+    return _access_path(value) == (target.variable, tuple(map(_path_key, target.path)))
+
+
+def _path_key(step: str | tuple[ir.Expr, int]) -> str | ir.Expr:
+    return step if isinstance(step, str) else step[0]
+
+
+def _fold_operator(value: ir.Expr, is_accumulator: Callable[[ir.Expr], bool]) -> str | None:
+    """Return the operator if `value` has the order-independent form `accumulator op x`, otherwise None."""
+    may_overflow = isinstance(value, ir.Convert)
+    value = _strip_conversions(value)
+    if not isinstance(value, ir.Operate | ir.Lazy) or len(value.arguments) != 2:
+        return None
+    first, second = map(_strip_conversions, value.arguments)
+    if value.operator in COMMUTATIVE_OPERATORS and is_accumulator(second):
+        first, second = second, first
+    if not is_accumulator(first) or value.operator not in (*COMMUTATIVE_OPERATORS, *SUBTRACTIVE_OPERATORS):
+        return None
+    if isinstance(value, ir.Lazy) and may_fail(second):
+        return None
+    if may_overflow and value.operator.startswith("bit"):
+        # An intermediate result can be out of range, unless the results only grow or only shrink.
+        is_signed = any(isinstance(operand.type, IntType) and operand.type.lo < 0 for operand in (first, second))
+        return None if is_signed or value.operator == "bitxor" else value.operator
+    if isinstance(second.type, IntType) and may_overflow and value.operator in ("add", "sub"):
+        # A sum with mixed signs can overflow in one order but not in another.
+        nonnegative = second.type.lo >= 0
+        return f"{value.operator} {nonnegative}" if nonnegative or second.type.hi <= 0 else None
+    return value.operator
+
+
+def _strip_conversions(value: ir.Expr) -> ir.Expr:
+    inner = conversion_operand(value)
+    return value if inner is None else _strip_conversions(inner)

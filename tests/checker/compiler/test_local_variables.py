@@ -1,0 +1,94 @@
+"""Locals are snapshots, and Quorate says so where ordinary Python would have an alias."""
+
+import textwrap
+
+import pytest
+
+from quorate.compiler.lint import lint
+
+MODEL = """\
+from quorate import *
+class M(Model):
+    fixed = Param(False)
+    N = Node(2)
+    Peer = Record(term=Int(0, 1), up=Bool())
+    peer = Map(N, Peer, init=Peer(0, False))
+    group, log = Set(N, init=set()), Seq(Int(0, 1), 2, init=())
+    x = Int(0, 2, init=0)
+    @invariant
+    def small(self): return self.x <= 1 or len(self.group) > 0
+    @action(n=N)
+    def step(self, n):
+"""
+
+
+@pytest.fixture
+def diagnostics(tmp_path):
+    def of(body):
+        (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8))
+        return [item for item in lint(str(tmp_path / "m.py")) if item.severity == "error" or item.code == "Q910"]
+
+    return of
+
+
+@pytest.mark.parametrize(
+    ("body", "is_stale"),
+    [
+        ("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term", True),
+        ("old = self.group\nif self.x: self.group.add(n)\nself.x = len(old)", True),
+        ("old = self.group\nfor k in self.N:\n self.x = len(old)\n self.group.add(k)", True),
+        ("me = self.peer[n]\nself.peer[n].up = True\nself.x = me.term", False),
+        ("me = self.peer[n]\nself.peer[n] = self.Peer(1, True)\nself.x = me.term", False),
+        ("me = self.peer[n]\nself.peer[n].term = 1 - me.term", False),
+        ("old = set(self.group)\nself.group.add(n)\nself.x = len(old)", False),
+        ("old = self.group\nif self.x:\n self.group.add(n)\n return\nself.x = len(old)", False),
+    ],
+)
+def test_a_read_gets_a_warning_if_an_alias_would_give_another_value(diagnostics, body, is_stale):
+    assert [item.code for item in diagnostics(body)] == ["Q910"] * is_stale
+
+
+def test_a_passing_check_shows_the_warning_with_both_lines(diagnostics, quorate, tmp_path):
+    diagnostics("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term")
+    output = " ".join(quorate("check", tmp_path / "m.py", "--no-z3").out.split())
+    assert "copy from line 13, and misses the write in line 14" in output
+
+
+def test_the_hint_for_a_write_names_every_use_of_the_copy(diagnostics):
+    [error] = diagnostics("me = self.peer[n]\nrequire(me.term == 0)\nme.term += 1\nself.x = me.term")
+    assert "self.peer[n] in lines 14, 15 and 16" in error.hint
+
+
+@pytest.mark.parametrize(
+    ("body", "codes"),
+    [
+        ("if self.x: v = 1\nelif self.fixed: v = 2\nelse: return\nself.x = v", []),
+        ("if self.fixed: v = 2\nelse: return\nself.x = v", []),
+        ("if self.x: v = 1\nelif self.group: return\nelse: return\nself.x = v", []),
+        ("if self.x: v = 1\nelif self.fixed: return\nself.x = v", ["Q202"]),
+    ],
+)
+def test_definite_assignment_follows_the_control_flow(diagnostics, body, codes):
+    assert [item.code for item in diagnostics(body)] == codes
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "a = [0, 0, 1]\na.sort(key=lambda v: a.count(v))",
+        "a = set()\na.add(*self.group)",
+        "a = b = []\na.append(1)\nself.x = len(b)",
+        "a = []\nb = (a, a)\na.append(1)\nself.x = len(b[0])",
+        "a = []\nb = []\nfor k in range(2):\n a.append(k)\n self.x = len(b)\n b = a",
+        "a = [0]\nfor k in a:\n if not k: a.append(1)",
+        "a = set()\na |= self.group\na.add(n)",
+    ],
+)
+def test_a_shared_collection_cannot_be_modified(diagnostics, body):
+    assert "Q503" in [item.code for item in diagnostics(body)]
+
+
+@pytest.mark.parametrize("write", ["del mine[1:]", "mine[1:] = []", "mine += [1]", "self.x = 1 + mine.pop()"])
+def test_no_hint_turns_a_write_to_the_state_into_one_to_its_copy(diagnostics, write):
+    [error] = diagnostics(f"mine = self.log\n{write}")
+    assert "replace it with self.log" in error.hint
