@@ -17,7 +17,7 @@ from quorate_reports.cli.catalog import (
     model_kinds,
     starting_points,
 )
-from quorate_reports.cli.options import TextOrJson, argument, is_json, report_format
+from quorate_reports.cli.options import TextOrJson, argument, is_json, option, report_format
 from quorate_reports.text.console import BOLD, DIM, GOOD, WARN, TextPage, write_prose
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import format_parameters, printable
@@ -33,6 +33,7 @@ class ExamplesOptions:
 
     model: str | None = argument("MODEL", "The shipped protocol or model file to describe.", required=False)
     format: TextOrJson = report_format()
+    all: bool = option("--all", "Describe every protocol, not only the first of each family.", default=False)
 
 
 def class_docstring(model: type[Model]) -> str:
@@ -62,6 +63,20 @@ def models_to_data(models: Sequence[ShippedModel]) -> dict[str, Any]:
     }
 
 
+def write_family_list(page: TextPage, models: Sequence[ShippedModel]) -> None:
+    """Describe the first model of each family, and name the others."""
+    families = group_by_family(models).values()
+    for first, *others in families:
+        summary = printable(docstring_summary(first.model)) if first.model else ""
+        page.line((f"{first.name}  ", BOLD), summary, hang=4)
+        if others:
+            page.line((f"also {', '.join(item.name for item in others)}", DIM), indent=4, hang=0)
+    for item in (item for item in models if item.model is None):
+        page.line(f"{item.name} ", *_summary_parts(item))
+    page.blank()
+    page.line("`quorate examples NAME` describes one protocol, and --all every one.")
+
+
 def write_model_list(page: TextPage, models: Sequence[ShippedModel]) -> None:
     """Write the models by family, each with its kind, its summary and its number of broken variants."""
     starts = starting_points(models)
@@ -85,7 +100,7 @@ def _summary_parts(item: ShippedModel) -> Iterator[Segment]:
     if item.kind is not None:
         yield f"{item.kind.capitalize()}. ", GOOD if item.kind == "specification" else DIM
     yield printable(docstring_summary(item.model))
-    variants = len(find_variants(item.model))
+    variants = len(_all_variants(item.name, item.model))
     if variants:
         yield f" ({pluralize(variants, 'broken variant')})", DIM
 
@@ -131,13 +146,23 @@ def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
     if model.expected is not None:
         page.blank()
         page.line(("intentionally broken: ", WARN), _format_expected_violation(model), indent=2)
-    broken = find_variants(model)
+    broken = _all_variants(spec, model)
     if broken:
         page.blank()
         page.line(("broken variants", DIM), indent=2)
     for variant in broken:
         page.line((_variant_spec(spec, variant), BOLD), f"  {_format_expected_violation(variant)}", indent=2)
         page.line(printable(docstring_summary(variant)), indent=6, hang=0)
+
+
+def _all_variants(spec: str, model: type[Model]) -> list[type[Model]]:
+    """Return the model's broken variants, and those of its subclasses that its shipped suite checks."""
+    from quorate.analyses.suite.shipped import read_shipped_suite
+
+    checks = read_shipped_suite(spec).checks if spec in model_kinds() else ()
+    checked = (find_model(check.spec) for check in checks if split_spec(check.spec)[0] == spec)
+    broken = (other for other in checked if other.expected is not None and other is not model)
+    return list(dict.fromkeys([*find_variants(model), *broken]))
 
 
 def _variant_spec(spec: str, variant: type[Model]) -> str:
@@ -196,8 +221,10 @@ def run(options: ExamplesOptions, page: TextPage, errors: TextPage, interrupted:
         models = load_shipped_models()
         if is_json(options.format):
             page.verbatim(json.dumps(models_to_data(models), indent=2))
-        else:
+        elif options.all:
             write_model_list(page, models)
+        else:
+            write_family_list(page, models)
     elif is_json(options.format):
         page.verbatim(json.dumps(model_to_data(model, find_model(model)), indent=2))
     else:

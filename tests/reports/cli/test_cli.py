@@ -197,7 +197,7 @@ def test_examples_marks_each_model_and_leads_each_family_with_its_starting_point
     models = json.loads(quorate("examples", "--format", "json").out)["models"]
     assert {item["name"] for item in models} == set(model_kinds())
     assert {item["kind"] for item in models} == {"specification", "illustration"}
-    *families, _ = quorate("examples").out.split("\n\n")
+    *families, _ = quorate("examples", "--all").out.split("\n\n")
     leading = [family.splitlines()[1].split()[0] for family in families]
     assert leading[:3] == ["raft", "paxos", "gossip"]
     assert sorted(leading) == sorted(item["name"] for item in models if item["start"])
@@ -210,6 +210,17 @@ def test_examples_shows_variants_of_each_model(quorate):
         shown = quorate("examples", item["name"])
         assert shown.code == 0
         assert all(variant in shown.out for variant in item["variants"])
+
+
+@pytest.mark.slow
+def test_examples_names_every_model_on_one_screen(quorate):
+    listing = quorate("examples").out
+    assert len(listing.splitlines()) <= 50
+    assert set(listing.replace(",", " ").split()) >= set(model_kinds())
+
+
+def test_examples_lists_the_broken_variants_of_a_subclass(quorate):
+    assert quorate("examples", "gossip").out.count(" violates ") == 5
 
 
 # -- sweeps
