@@ -131,6 +131,8 @@ def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
 
 def _initial_value_hint(model: Model, name: str) -> str | None:
     kind = model._meta.variables[name]
+    if callable(model._declared[name].init):
+        return f"write init=..., and assign self.{name} in a method under @init"
     if isinstance(kind, MapType) and isinstance(model._declared[name].init, dict):
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"

@@ -319,6 +319,7 @@ class Explainer:
             owner = parameters.pop(0)
             names[owner] = receiver
             arguments[owner] = printer.format(node.func.value) if isinstance(node.func, ast.Attribute) else owner
+            arguments[owner] = arguments[owner].replace("super()", owner)
         for parameter, argument in zip(parameters, node.args, strict=False):
             names[parameter] = try_eval(argument, env)
             arguments[parameter] = printer.format(argument)

@@ -5,6 +5,7 @@ import random
 import textwrap
 
 import pytest
+from same_transitions import transition_difference
 
 import quorate
 from quorate import (
@@ -29,7 +30,6 @@ from quorate import (
 from quorate.analyses.mutation.mutants import generate_mutants
 from quorate.compiler.compile import compile_model
 from quorate.compiler.lint import lint_model
-from quorate.compiler.same_transitions import transition_difference
 from quorate.data.errors import DeclarationError, LoadError, ParameterError
 from quorate.data.reasons.unproved import HistoryMayFail
 from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated

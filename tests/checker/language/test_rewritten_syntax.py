@@ -17,6 +17,7 @@ from quorate import (
     invariant,
     require,
     table,
+    why,
     within,
 )
 from quorate.data.errors import LoadError
@@ -85,3 +86,22 @@ def test_the_violation_is_found(model):
 def test_enabled_refuses_an_assignment_that_it_would_drop():
     with pytest.raises(LoadError, match="Q616"):
         check(AssignsInBound)
+
+
+def test_an_explanation_follows_a_call_of_super():
+    class Base(Model):
+        x = Int(0, 1, init=0)
+
+        def is_ready(self):
+            return self.x == 1
+
+        @action
+        def step(self):
+            require(self.is_ready())
+
+    class Stricter(Base):
+        def is_ready(self):
+            return super().is_ready() and self.x < 2
+
+    model = Stricter()
+    assert "self.x == 1" in str(why(model, model.initial_states()[0], "step"))

@@ -78,8 +78,8 @@ class DiagramRow:
 
     `label` is the step number or "start". `lane` is a lane index, or None for the start and for network steps. `call`
     has all arguments, while `short_call` omits the node, partners and message, which are drawn. `fails` means that the
-    step has no successor state. `partners` are lanes that take part without a message, `writes` are the lanes of
-    changed variables, and `partition_side` is one side of a partition. `sent` holds the formatted outgoing messages and
+    step has no successor state. `partners` are lanes that take part without a message, and `writes` are the lanes of
+    changed variables. `sent` holds the formatted outgoing messages and
     `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`. `is_titled`
     means that `action` is the step's title, which is never truncated. `lane_values` holds the values on each lane after
     the step, including the single value of a variable lane; `changes` omits them.
@@ -97,7 +97,6 @@ class DiagramRow:
     partners: tuple[int, ...] = ()
     writes: tuple[int, ...] = ()
     failure: str | None = None
-    partition_side: tuple[int, ...] = ()
     sent: tuple[str, ...] = ()
     is_guess: bool = False
     is_titled: bool = False
@@ -136,11 +135,6 @@ class MessageArrow:
     is_rejected: bool = False
     is_deciding: bool = False
     """True if a new step, the violating step or a last write receives the message. Its fields are all shown."""
-
-    @property
-    def short_label(self) -> str:
-        """The shortest label that distinguishes the message from the others in its diagram."""
-        return f"{self.tag}({self.short_fields})" if self.short_fields else self.tag
 
     @property
     def outcome(self) -> str:
@@ -337,7 +331,6 @@ class _DiagramBuilder:
         if self.lane_state.only_observes(number):
             involved = []
         partners = [] if _has_messages(step) else [self._node_lane(value) for value in involved]
-        side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
         implied = [step.received, *(self.lanes[index].name for index in (lane, *partners) if index is not None)]
         arguments = {name: value for name, value in step.arguments.items() if value not in implied}
         if step.actor:
@@ -363,7 +356,6 @@ class _DiagramBuilder:
             is_idle_call=is_call and not fails and self._leaves_unchanged(number, others[0]),
             writes=tuple(self._written_lanes(number, self.lanes)),
             failure=step.failure,
-            partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
             milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
