@@ -80,7 +80,7 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models solvers suites copies edits raft-full changes planted others
+SHARDS := checker conformance models solvers suites copies edits raft-full changes receipts planted others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
@@ -90,7 +90,8 @@ shard.suites      := $(SUITE_TESTS) --deselect=$(shard.copies)
 shard.edits       := tests/models/test_planted_edits.py
 shard.raft-full   := $(addprefix tests/models/test_,raft_full.py raft_full_proof.py)
 shard.changes     := $(addprefix tests/models/test_raft_full_,changes.py progress.py)
-shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(shard.changes))
+shard.receipts    := tests/models/test_receipts.py
+shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(shard.changes) $(shard.receipts))
 shard.planted     := tests/planted
 shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted)
 FULL_TIER := $(PYTEST) --timeout=1500
@@ -149,6 +150,7 @@ types: $(DEV)
 docs: $(RUNTIME)
 	$(BIN)/python -m quorate.compiler.diagnostics.errors_page > docs/reference/errors.md
 	$(BIN)/python docs/protocol_table.py
+	$(BIN)/python docs/source_maps.py
 
 site: $(DEV)
 	$(BIN)/sphinx-build --quiet --fail-on-warning --keep-going --fresh-env --write-all docs build/site

@@ -23,6 +23,7 @@ jobs:
           - full-edits
           - full-raft-full
           - full-changes
+          - full-receipts
           - full-planted
           - full-others
     uses: ./.github/workflows/stages.yml

@@ -6,6 +6,7 @@ import sys
 
 import pytest
 from protocol_table import FOLDER, index_text
+from source_maps import readme_text
 
 from quorate.analyses.suite.baseline import read_baseline
 from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, property_fingerprints
@@ -89,3 +90,9 @@ def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
         properties = property_fingerprints(source, [subject.name for subject in recorded])
         assert recorded
         assert recorded <= {*properties.values(), *assertion_fingerprints(source)}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("folder", ["models", "invariants"])
+def test_the_map_of_the_sources_is_current(folder, repository):
+    assert (repository / folder / "README.md").read_text(encoding="utf-8") == readme_text(folder), "run `make docs`"

@@ -72,7 +72,14 @@ def test_files_mentioned_in_docs_exist(repository):
     files = [f"/{name}" for name in listed.stdout.splitlines()]
     suffixes = {name[at:] for name in files for at in range(len(name)) if name[at] == "/"}
     folders = {name[: at + 1] for name in suffixes for at in range(1, len(name)) if name[at] == "/"}
-    names = ("CONTRIBUTING.md", "tests/README.md", "docs/architecture.md", "docs/limitations.md")
+    names = (
+        "CONTRIBUTING.md",
+        "tests/README.md",
+        "docs/architecture.md",
+        "checker/README.md",
+        "reports/README.md",
+        "docs/limitations.md",
+    )
     pages = [repository / name for name in names]
     pages += (repository / "docs" / "decisions").glob("*.md")
     mentions = [(page, name) for page in pages for name in NAMED.findall(page.read_text())]
