@@ -3,6 +3,7 @@
 import inspect
 
 import pytest
+from sample_sizes import IS_OPEN_ENDED
 
 from quorate import check
 from quorate.analyses.mutation.checks import CheckSetup
@@ -10,6 +11,7 @@ from quorate.extensions.receipt.receipt import build_receipt
 from quorate.extensions.receipt.receipt_findings import STORED_KINDS
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate.language.properties.base import ExpectedViolation
+from quorate_reports.cli.catalog import model_kinds
 
 DOUBTS = {
     # The leader never stops sending heartbeats, so no follower starts an election.
@@ -21,11 +23,16 @@ DOUBTS = {
     "proof-of-stake": "TrueByDefinition",
 }
 QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
+# The mutants of one specification take minutes, so only `make test-random` has the receipts of all.
+SPECIFICATIONS = ("raft", "paxos", "gossip", "two-phase-commit")
+NAMES = [
+    name for name, kind in model_kinds().items() if IS_OPEN_ENDED or kind == "illustration" or name in SPECIFICATIONS
+]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in installed_model_names()]
+    "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in NAMES]
 )
 def test_receipt_is_clean_except_for_known_findings(name):
     findings = [STORED_KINDS[type(finding)] for finding in build_receipt(CheckSetup(name, {}, {}), workers=2).findings]
