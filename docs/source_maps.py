@@ -14,8 +14,6 @@ from quorate_reports.cli.catalog import model_kinds
 
 ROOT = Path(__file__).resolve().parents[1]
 COLUMNS = {"models": ("model", "suite"), "invariants": ("properties", "lemmas")}
-MAX_FILES = 3
-"""More files of one package than this are shown as their folder."""
 
 
 def readme_text(folder: str) -> str:
@@ -48,9 +46,6 @@ def _files_of(properties: Iterable[Property]) -> list[Path]:
 
 
 def _links(paths: list[Path], start: Path) -> str:
-    folders = {path.parent for path in paths}
-    if len(paths) > MAX_FILES and len(folders) == 1 and not paths[0].parent.name.startswith("quorate_"):
-        paths = list(folders)
     return ", ".join(f"[{path.name}]({Path(os.path.relpath(path, start)).as_posix()})" for path in paths) or "–"
 
 

@@ -12,7 +12,6 @@ from quorate.compiler.check_declarations import signature_error
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.ir_walk import nesting_depth, walk_ir
 from quorate.compiler.list_uses import ListUses
-from quorate.compiler.loop_order import LoopOrder
 from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, join
 from quorate.compiler.lowering.conditions import lower_condition
 from quorate.compiler.lowering.constant_tables import table_literal
@@ -20,6 +19,7 @@ from quorate.compiler.lowering.context import MAX_PASSES, LoweringContext
 from quorate.compiler.lowering.expressions import lower_expression
 from quorate.compiler.lowering.functions import lower_function_body
 from quorate.compiler.lowering.late_messages import begin_late_bound
+from quorate.compiler.lowering.loop_order import LoopOrder
 from quorate.compiler.lowering.names import check_history_access
 from quorate.compiler.lowering.scope import ModelRef, Scope, SharedScope, StaticValue
 from quorate.compiler.lowering.statements import lower_block

@@ -14,7 +14,7 @@ from typing import Any, TypeAlias
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.list_uses import ListUses
-from quorate.compiler.loop_order import LoopOrder
+from quorate.compiler.lowering.loop_order import LoopOrder
 from quorate.data.errors import Span
 from quorate.data.reasons.symmetry import AsymmetryKind, SymmetryBreak
 from quorate.language.types import NodeType, SeqType

@@ -69,7 +69,7 @@ class SuiteDraft:
                 self.report(f"{name}={value} is left out, because its verdict is {result.verdict.name}: {command}")
 
     def _proof(self) -> Iterator[str]:
-        goals = [prop.name for prop in self.model.model_properties() if prop._is_provable]
+        goals = [prop.name for prop in self.model._meta.model_properties() if prop._is_provable]
         if not goals or self.interrupted():
             return
         result = quorate.prove(self.model, generalize=True, diagnosis_time=0, interrupted=self.interrupted)
