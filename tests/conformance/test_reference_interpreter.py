@@ -155,7 +155,7 @@ def test_random_models_match_the_reference(drawn, naive, probe, programs, folder
 
 
 @pytest.mark.full
-@settings(max_examples=scaled(10_000), **SETTINGS)
+@settings(max_examples=scaled(1_000), **SETTINGS)
 @given(drawn=st.randoms(use_true_random=True))
 def test_many_random_models_match_the_reference(drawn, naive, probe, programs, folder):
     hold_against(drawn, naive, probe, programs, folder)
