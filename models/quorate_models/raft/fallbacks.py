@@ -14,10 +14,9 @@ class Figure2WithFallbacks(Figure2):
         may_have_leader = self.term[j] > 0 and self.role[j] != self.Role.CANDIDATE
         super().request_vote(i, j, answered)
         is_ignored = may_have_leader and self.voted_for[j] == vote and j not in self.votes[i]
-        if is_ignored:
-            return
-        assert self.term[j] >= self.term[i], "a voter without a leader adopts a higher term"
-        assert not answered or self.term[i] >= self.term[j], "a caller adopts the higher term of a response"
+        has_response = answered and not is_ignored
+        assert is_ignored or self.term[j] >= self.term[i], "a voter without a leader adopts a higher term"
+        assert not has_response or self.term[i] >= self.term[j], "a caller adopts the higher term of a response"
 
     def on_append_entries(self, m, answered):
         """Handle the call, and check that each side adopts a higher term."""
