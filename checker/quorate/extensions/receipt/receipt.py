@@ -19,7 +19,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, Exit, InternalError, QuorateError
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.coverage_warnings import ConstantVariable
-from quorate.data.results import CheckResult
+from quorate.data.results import ActionCoverage, CheckResult
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code
 from quorate.extensions.receipt.bound_sensitivity import find_hidden_violation
@@ -59,6 +59,7 @@ from quorate.extensions.receipt.results import MutationSummary, Receipt
 from quorate.extensions.receipt.tautologies import find_tautologies
 from quorate.extensions.receipt.unchecked import fixed_sizes, untested_faults
 from quorate.host.processes import default_workers
+from quorate.language.generated_steps import is_possible_step
 from quorate.language.model import Model
 from quorate.language.types import BoolType
 
@@ -147,7 +148,7 @@ class _ReceiptBuilder:
         self.findings += [] if hidden is None else [hidden]
         self.larger = check_larger_instances(build, self.result, interrupted)
         self.findings += self.larger.violations
-        dead = [a.label for a in self.result.actions if a.is_off and a.name not in self.larger.enabled]
+        dead = [a.label for a in _own_actions(self.result) if a.is_off and a.name not in self.larger.enabled]
         self.findings += [DeadActions(tuple(dead))] if dead else []
 
     def evaluate_lemmas(self, build: ModelBuild, interrupted: Callable[[], bool]) -> None:
@@ -240,13 +241,18 @@ def _violated(trace: Trace) -> PropertyViolated:
     return PropertyViolated(trace.property or trace.kind, len(trace.steps) - 1)
 
 
+def _own_actions(result: CheckResult) -> list[ActionCoverage]:
+    """Return the model's actions, without the choices of a database server, which need never arise."""
+    return [action for action in result.actions if not is_possible_step(action.label)]
+
+
 def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptFinding]:
     match result.verdict:
         case Violated(trace):
             yield _violated(trace)
         case Inconclusive(reason) | Vacuous(reason):
             yield CheckUndecided(reason)
-    dead = tuple(action.label for action in result.actions if not action.enabled and not action.is_off)
+    dead = tuple(action.label for action in _own_actions(result) if not action.enabled and not action.is_off)
     if result.exit_code is not Exit.HOLDS:
         return
     if dead:
