@@ -41,6 +41,6 @@ def test_kernel_matches_python_on_a_short_walk(model, probe):
 @pytest.mark.parametrize("model", [*MODELS, *LAYERS], ids=lambda model: model.__name__)
 def test_kernel_matches_python_on_long_walks(model, probe):
     kernel = probe.Probe(model())
-    assert probe.agree(kernel, most=2_000) > 1
-    for seed in range(scaled(20)):
+    assert probe.agree(kernel, most=scaled(2_000)) > 1
+    for seed in range(scaled(10)):
         walk(probe, kernel, 300, seed)

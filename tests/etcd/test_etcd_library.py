@@ -39,9 +39,9 @@ def test_forty_runs_are_executions_of_the_proved_model(driver):
     }
 
 
-@pytest.mark.parametrize(("forgotten", "variable"), [("vote", "voted_for"), ("entry", "log")])
-def test_a_driver_that_forgets_to_persist_is_rejected(driver, forgotten, variable):
-    rejections, _ = check_runs(driver, [12], forget=forgotten)
+@pytest.mark.parametrize(("forgotten", "variable", "seed"), [("vote", "voted_for", 0), ("entry", "log", 12)])
+def test_a_driver_that_forgets_to_persist_is_rejected(driver, forgotten, variable, seed):
+    rejections, _ = check_runs(driver, [seed], forget=forgotten)
     [(event, reason)] = rejections.values()
     assert event["action"] == "crash_with_commit_index"
     assert reason.startswith(variable)

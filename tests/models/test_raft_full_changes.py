@@ -26,15 +26,13 @@ def run_changed(quorate, tmp_path, monkeypatch):
     def run(names, *options):
         for name in names:
             subprocess.run(["git", "apply", "-C1", PATCHES / f"{name}.patch"], check=True)
-        output = quorate("test", "--format", "json", "-q", "--workers", "1", *options).out
-        Path("report.json").write_text(output)
-        return json.loads(output)
+        return json.loads(quorate("test", "--format", "json", "-q", "--workers", "1", *options).out)
 
     return run
 
 
 def problems(report):
-    return {check["name"]: check["problems"] for check in report["checks"] if check["problems"]}
+    return {check["label"]: check["problems"] for check in report["checks"] if check["problems"]}
 
 
 def departures(report):
@@ -64,7 +62,7 @@ def test_optimizations_are_verified(run_changed):
 
 def test_a_no_op_on_election_keeps_the_proof_and_needs_longer_logs(run_changed):
     report = run_changed(["no_op_on_election"])
-    assert report["answer"] != "broken"
+    assert report["answer"] == "undecided"
     assert "proof with joint consensus" not in problems(report)
     assert "four servers" in problems(report)
     assert {name: lines for name, lines in problems(report).items() if "max_log" not in " ".join(lines)} == {}
