@@ -19,7 +19,7 @@ from unittest.mock import patch
 
 from quorate.codegen.coverage import decode_coverage
 from quorate.codegen.kernel import build_kernel
-from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
 from quorate.codegen.step_invariants import StepResult
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
@@ -95,7 +95,8 @@ class Probe:
     def _noted(self, state):
         """Evaluate the step invariants on the stuttering step of `state`, and return one byte for each."""
         self.store[:] = self.encode(state)
-        noted = (ctypes.c_uint8 * len(self.system.properties))()
+        count = sum(prop.kind == "step_invariant" for prop in self.system.properties)
+        noted = (ctypes.c_uint8 * (8 * stutter_words(count)))()
         job = (ctypes.c_uint64 * Job.CELLS)()
         job[Job.STORE], job[Job.STUTTER], job[Job.END] = ctypes.addressof(self.store), ctypes.addressof(noted), 1
         self.checking_steps.code.function("check_stuttering", None, [ctypes.c_void_p])(ctypes.addressof(job))
