@@ -228,7 +228,7 @@ class StoredTie(StoredCount):
 
 def test_a_majority_follows_from_arithmetic_on_a_stored_count():
     assert proved(StoredCount(), query_time=5) == {"counted", "winner_has_majority", "winner_has_half"}
-    assert proved(StoredTie()) == {"counted", "winner_has_half"}
+    assert proved(StoredTie(), query_time=3) == {"counted", "winner_has_half"}
 
 
 @pytest.mark.parametrize("size", [1, 2, 3])
