@@ -80,7 +80,7 @@ def test_the_first_failed_lemma_and_step_are_named(quorate, tmp_path, nodes):
 
 
 def test_a_lemma_without_a_parameterized_encoding_is_named(quorate, tmp_path):
-    loop = "for i in m.Peer:\n        if m.marked[i]:\n            return False\n    return True"
+    loop = "count = 0\n    for i in m.Peer:\n        if m.marked[i]:\n            count += 1\n    return count == 0"
     source = MODEL.replace("return not any(m.marked[i] for i in m.Peer)", loop)
     (tmp_path / "marks.py").write_text(source)
     text = quorate("prove", str(tmp_path / "marks.py"), "--k", "1", "--workers", "1", "-p", "nodes=any").out
