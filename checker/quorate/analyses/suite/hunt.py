@@ -84,7 +84,7 @@ class BugHunter:
         return replace(
             with_claims(outcome, search.load_instance()),
             seconds=result.violation.seconds.total,
-            check_to_add=_format_check(search),
+            check_to_add=format_check(search),
         )
 
     def _searched_values(self, lost: CheckOutcome) -> list[Mapping[str, int]]:
@@ -112,7 +112,7 @@ class BugHunter:
         return [prop.name for prop in declared if prop._is_provable and prop.name in claimed]
 
 
-def _format_check(check: SearchCheck) -> str:
+def format_check(check: SearchCheck) -> str:
     """Return the `[[check]]` table of a search."""
     values = (
         f"{name} = {value if value.lstrip('-').isdigit() else json.dumps(value)}"
@@ -121,6 +121,7 @@ def _format_check(check: SearchCheck) -> str:
     lines = ["[[check]]", f"model = {json.dumps(check.model)}", f"parameters = {{ {', '.join(values)} }}"]
     if check.properties:
         lines.append(f"properties = {json.dumps(check.properties)}")
+    lines += [f"{key} = true" for key in ("deadlock", "reduce") if getattr(check, key)]
     if check.faults:
         budgets = (budget.replace("=", " = ") for budget in str(check.faults).split(","))
         lines.append(f"faults = {{ {', '.join(budgets)} }}")

@@ -106,7 +106,7 @@ class CheckOutcome:
     is_reused: bool = False
     """True if the outcome is that of an earlier run. Its `result` then has no witnesses, coverage or warnings."""
     check_to_add: str | None = None
-    """The `[[check]]` table of this search, if the hunt ran it and the suite lacks it."""
+    """The `[[check]]` table of this search, if it found a bug at parameter values that the suite lacks."""
 
     @property
     def properties(self) -> tuple[PropertyResult, ...]:
@@ -264,9 +264,6 @@ def _unmet_expectations(
         names = [item.name for item in result.properties if item.verdict == result.verdict]
         needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
         problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
-    if isinstance(result, CheckResult) and isinstance(result.verdict, Vacuous) and problems and result.cuts:
-        bounds = dict.fromkeys(cut.condition for cut in result.cuts)
-        problems.append(f"if an edit needs more room, raise a bound that pruned this search: {'; '.join(bounds)}")
     if check.violates is not None and trace is not None and not _violates_as_expected(check, trace, result.properties):
         hint = did_you_mean(check.violates, [violation_name(trace), *(item.name for item in result.properties)])
         problems.append(f"expected a violation of {check.violates}, but found {violated}{f'; {hint}' if hint else ''}")

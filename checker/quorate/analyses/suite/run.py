@@ -16,6 +16,7 @@ from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.outgrown_bounds import BoundAdviser
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
@@ -103,7 +104,11 @@ def run_suite(
 
         cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
         check_run = _SelectedRun(baselines, previous, cache, stopped, observer, fail_fast)
-        outcomes = check_run.run(checks, workers or default_workers())
+        workers = workers or default_workers()
+        outcomes = check_run.run(checks, workers)
+        adviser = BoundAdviser(workers, stopped)
+        outcomes = adviser.advise(outcomes)
+        outcomes += tuple(map(previous.point_at_edit, adviser.bugs))
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
         outcomes += tuple(map(previous.point_at_edit, hunter.find_bugs()))
         result = SuiteResult(
@@ -112,7 +117,7 @@ def run_suite(
             answer=decide_answer(outcomes),
             left_out=0 if patterns else sum(len(suite.checks) for suite in suites) - len(checks),
             is_partial=bool(patterns) and len(checks) < sum(len(suite.checks) for suite in suites),
-            notes=(*_warnings(outcomes), *hunter.notes),
+            notes=(*_warnings(outcomes), *adviser.notes, *hunter.notes),
         )
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
