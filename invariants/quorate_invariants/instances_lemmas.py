@@ -112,6 +112,17 @@ def reported_votes_are_latest(m: Any) -> bool:
     )
 
 
+@invariant
+def undecided_votes_are_reported(m: Any) -> bool:
+    """A promise reports its sender's latest earlier vote in each instance that has not been announced as chosen."""
+    return all(
+        p.votes[v.ins] is not None and v.bal <= p.votes[v.ins].bal
+        for p in m.network.of(m.Promise)
+        for v in m.network.of(m.Accepted)
+        if v.src == p.src and v.bal < p.bal and not any(c.ins == v.ins for c in m.network.of(m.Chosen))
+    )
+
+
 _PHASE_1_LEMMAS = [
     one_proposal_per_ballot,
     votes_are_for_proposals,

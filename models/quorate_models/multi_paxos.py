@@ -47,6 +47,7 @@ from quorate_invariants.instances_lemmas import (
     reported_votes_were_proposed,
     stored_votes_are_latest,
     stored_votes_were_proposed,
+    undecided_votes_are_reported,
     votes_are_for_proposals,
 )
 
@@ -262,6 +263,15 @@ class Rules(MultiPaxos):
         reported_votes_are_latest,
         announced_commands_are_chosen,
     ]
+
+
+class RulesWithFallbacks(Rules):
+    """The rules, and the part of `reported_votes_are_latest` that is not a design choice.
+
+    Phase 1 may omit the instances that the candidate already knows to be chosen (section 3).
+    """
+
+    properties = [*Rules.properties, undecided_votes_are_reported]
 
 
 class FillsGapsBlindly(MultiPaxos):

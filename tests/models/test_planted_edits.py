@@ -37,6 +37,7 @@ REPLICATION = "raft/replication.py"
 KEEP_MATCH_INDEX = {"            self.match_index[i][j] = 0\n": ""}
 AFTER_SUCCESS = "                self.next_index[i][j] = self.match_index[i][j] + 1\n"
 MERGE = "self.known[i][k] = max(self.known[i][k], offered[k])"
+OPEN_VOTES = "{n: self.voted[i][n] if self.log[i][n] is None else None for n in self.Instance}"
 
 EDITS = [
     unsafe("a vote is cast twice", "raft", ELECTIONS, {" and self.voted_for[j] in (None, i)": ""}),
@@ -154,6 +155,15 @@ EDITS = [
         "gossip.py",
         {"self.known[i][i] += 1": "self.known[i][i] = 1 + self.known[i][i]"},
         same_behavior=True,
+    ),
+    # Paxos Made Simple, section 3. This departs from a design choice, on which the proof relies.
+    Edit(
+        "phase 1 omits the chosen instances",
+        "multi-paxos",
+        "multi_paxos.py",
+        {"bal=b, votes=self.voted[i]": f"bal=b, votes={OPEN_VOTES}"},
+        ("undecided",),
+        Exit.INCONCLUSIVE,
     ),
     # This edit is safe only because no value is ever chosen.
     Edit(
