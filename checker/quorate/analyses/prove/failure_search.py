@@ -11,11 +11,9 @@ from quorate.analyses.prove.parameterized.parametric_model import node_count_par
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INCREASE, MAX_INSTANCE_STATES
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import LoadError, ParameterError
+from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.trace import Trace
-from quorate.language.active_assumptions import satisfies_assumptions
-from quorate.language.model import iter_initial_states
 from quorate.language.params import increment_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full
@@ -61,12 +59,5 @@ def _nearby_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuil
     sizes = [name for name in node_count_parameters(model) if name in declared]
     smaller = [(name, values[name] - 1) for name in sizes if values[name] > (declared[name].minimum or 1)]
     larger = [(name, values[name] + extra) for extra in range(2, MAX_INCREASE + 1) for name in sizes]
-    for name, value in (*smaller, *increment_parameters(declared, values).items(), *larger):
-        if not satisfies_assumptions(model, {name: value}):
-            continue
-        try:
-            candidate = build.with_parameters({name: value})
-            next(iter_initial_states(candidate.model), None)
-        except (LoadError, ParameterError):
-            continue
-        yield candidate
+    changes = (*smaller, *increment_parameters(declared, values).items(), *larger)
+    yield from build.valid_instances({name: value} for name, value in changes)

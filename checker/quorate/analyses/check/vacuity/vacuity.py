@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -68,8 +69,8 @@ def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
 
 def _compile_at(build: ModelBuild, values: Mapping[str, int], names: Sequence[str]) -> list[CompiledInvariant]:
     """Compile the named invariants at other parameter values. Return an empty list if the model rejects the values."""
-    try:
-        model = build.with_parameters(values).model
-        return compile_invariants(model, [prop for prop in model._meta.model_properties() if prop.name in names])
-    except QuorateError:
-        return []
+    with suppress(QuorateError):
+        for instance in build.valid_instances([values]):
+            model = instance.model
+            return compile_invariants(model, [prop for prop in model._meta.model_properties() if prop.name in names])
+    return []

@@ -10,10 +10,9 @@ from contextlib import suppress
 
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, ParameterError
-from quorate.language.active_assumptions import satisfies_assumptions
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.language.history.effects import reads_history
-from quorate.language.model import Model, iter_initial_states
+from quorate.language.model import Model
 from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit
@@ -37,14 +36,7 @@ def small_instances(build: ModelBuild, bounds: Sequence[str], max_increase: int 
     candidates = itertools.product(range(max_increase + 1), repeat=len(bounds))
     for increases in sorted((offsets for offsets in candidates if sum(offsets) <= max_increase), key=sum):
         values = {name: low + above for name, low, above in zip(bounds, minimums, increases, strict=True)}
-        if not satisfies_assumptions(build.model, values):
-            continue
-        try:
-            instance = build.with_parameters(values)
-            next(iter_initial_states(instance.model), None)
-        except (LoadError, ParameterError):
-            continue
-        yield instance
+        yield from build.valid_instances([values])
 
 
 def find_small_violation(
