@@ -35,6 +35,10 @@ def test_readme_demo_output_is_current(quorate, repository):
 
 def follow(text, edited_file, quorate, monkeypatch):
     """Apply each diff of a page to `edited_file`, run its commands, compare their output, and return the exit codes."""
+    for name in ("AUTHOR", "COMMITTER"):
+        monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")
+        monkeypatch.setenv(f"GIT_{name}_EMAIL", "reader@example.org")
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", os.devnull)
     codes = []
     for language, body in BLOCK.findall(text):
         if language == "diff":
@@ -60,13 +64,9 @@ def follow(text, edited_file, quorate, monkeypatch):
 
 def test_readme_protocol_change_is_current(quorate, repository, monkeypatch):
     section = (repository / "README.md").read_text().partition("## Verify a protocol change")[2].partition("\n## ")[0]
-    assert follow(section, Path("paxos.py"), quorate, monkeypatch) == [0, 10, 12]
+    assert follow(section, Path("paxos.py"), quorate, monkeypatch) == [0, 12]
 
 
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
-    for name in ("AUTHOR", "COMMITTER"):
-        monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")
-        monkeypatch.setenv(f"GIT_{name}_EMAIL", "reader@example.org")
-    monkeypatch.setenv("GIT_CONFIG_GLOBAL", os.devnull)
     guide = (repository / "docs/how-to/regression-test.md").read_text()
     assert follow(guide, Path("raft/replication.py"), quorate, monkeypatch) == [0, 10, 0, 12, 20, 0]
