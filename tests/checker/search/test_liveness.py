@@ -301,6 +301,20 @@ def test_verdict_lists_only_the_fairness_assumptions_it_needs(cache):
     assert by_name["begun"].fairness == (FairAction("begin", "weak"),)
 
 
+def test_a_goal_that_is_always_true_needs_no_fairness_however_large_the_graph(monkeypatch):
+    """Once the graph outgrew the budget, such a property listed all fairness, and a suite reported lost claims."""
+
+    class Trivial(Attended):
+        @always_eventually
+        def in_range(self):
+            return self.x >= 0
+
+    monkeypatch.setattr("quorate.search.liveness.fairness_inference.MAX_EDGE_VISITS", 0)
+    by_name = {item.name: item for item in check(Trivial()).properties}
+    assert by_name["in_range"].fairness == ()
+    assert len(by_name["begun"].fairness) == 3
+
+
 def test_a_premise_that_is_never_true_is_vacuous(cache):
     class Idle(Climb):
         properties = [leads_to(beyond, answered)]
