@@ -80,3 +80,7 @@ def test_wrong_parameter_syntax_suggests_p_option(quorate, words):
     wrong = quorate("check", "shop.py", *words)
     assert wrong.code == Exit.USAGE
     assert "-p size=3" in wrong.err
+
+
+def test_a_guessed_import_gets_the_right_name():
+    assert cure_of("from quorate import Model, Optional\n") == "did you mean Option?"
