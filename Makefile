@@ -80,7 +80,7 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models solvers suites copies edits raft-full changes receipts planted others
+SHARDS := checker conformance models solvers suites copies edits raft-full changes departures receipts planted others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
@@ -89,9 +89,11 @@ shard.copies      := tests/models/test_every_suite.py::test_copy_has_a_baseline_
 shard.suites      := $(SUITE_TESTS) --deselect=$(shard.copies)
 shard.edits       := tests/models/test_planted_edits.py
 shard.raft-full   := $(addprefix tests/models/test_,raft_full.py raft_full_proof.py)
-shard.changes     := $(addprefix tests/models/test_raft_full_,changes.py progress.py)
+CHANGE_TESTS      := $(addprefix tests/models/test_raft_full_,changes.py progress.py)
+shard.departures  := tests/models/test_raft_full_changes.py::test_a_rule_of_etcd_is_a_departure
+shard.changes     := $(CHANGE_TESTS) --deselect=$(shard.departures)
 shard.receipts    := tests/models/test_receipts.py
-shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(shard.changes) $(shard.receipts))
+shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(CHANGE_TESTS) $(shard.receipts))
 shard.planted     := tests/planted
 shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted)
 FULL_TIER := $(PYTEST) --timeout=1500

@@ -23,6 +23,7 @@ jobs:
           - full-edits
           - full-raft-full
           - full-changes
+          - full-departures
           - full-receipts
           - full-planted
           - full-others

@@ -15,7 +15,8 @@ from quorate.data.errors import Exit
 from quorate_models import raft_full
 from quorate_reports.commands.new.protocol_copy import protocol_files
 
-CHECKS = tomllib.loads(files("quorate_models").joinpath("suites/raft-full.toml").read_text())["check"]
+SUITE_FILE = tomllib.loads(files("quorate_models").joinpath("suites/raft-full.toml").read_text())
+CHECKS = SUITE_FILE["check"]
 VARIANTS = [name for name in raft_full.__all__ if getattr(raft_full, name).expected is not None]
 
 
@@ -125,6 +126,14 @@ EDITS = {
     "CountsOldHeartbeats": ("m.read_id == self.read_id[m.dst]", "self.read_id[m.dst] > 0"),
     "AcksBeforeSync": ("        self.sync(m.src)\n", ""),
 }
+# The variants that violate a design choice first, each with a search in which it also violates another rule
+BEHIND_A_DESIGN_CHOICE = {"LeaderGrantsPreVote": "transfer and PreVote"}
+
+
+def test_no_other_variant_is_a_mere_departure():
+    choices = SUITE_FILE["design_choices"]
+    departing = {name for name in VARIANTS if getattr(raft_full, name).expected.property in choices}
+    assert departing == set(BEHIND_A_DESIGN_CHOICE) <= set(EDITS)
 
 
 @pytest.mark.full
@@ -138,12 +147,19 @@ def test_search_of_the_correct_model_catches_the_edit_in_a_copy(name, quorate, t
     assert protocol.read_text().count(old) == 1
     protocol.write_text(protocol.read_text().replace(old, new))
 
-    # A copy has no broken variants.
-    copied = [entry for entry in CHECKS if model_of(entry).expected is None]
-    position = copied.index(covering_searches(getattr(raft_full, name))[0])
-    suite = tmp_path / "quorate.toml"
-    tables = suite.read_text().split("[[check]]")[1:]
-    suite.write_text("[[check]]" + tables[position])
+    search = BEHIND_A_DESIGN_CHOICE.get(name) or covering_searches(getattr(raft_full, name))[0]["name"]
     monkeypatch.chdir(tmp_path)
-    outcome = quorate("test", "--format", "json", "-q", "--workers", "1")
+    outcome = quorate("test", "--only", search, "--format", "json", "-q", "--workers", "1")
     assert json.loads(outcome.out)["answer"] == "broken", outcome.out
+
+
+STALLS = [name for name in VARIANTS if issubclass(getattr(raft_full, name), raft_full.Progress)]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name", STALLS)
+def test_stall_is_also_caught_under_the_weaker_assumptions_of_recovery(name):
+    variant = getattr(raft_full, name)
+    planted = type(name, (variant, raft_full.Recovery), {"__module__": __name__})
+    model = planted(**covering_searches(variant)[0]["parameters"])
+    check(model, properties=[variant.expected.property], threads=1).assert_violates(variant.expected.property)

@@ -1,9 +1,7 @@
-"""The whole suite of a copy of `raft-full` accepts the correct changes in `raft_changes/`.
-
-A suite takes minutes, so independent changes share a copy.
-"""
+"""The whole suite of a new copy of `raft-full` accepts each correct change in `raft_changes/`."""
 
 import json
+import re
 import subprocess
 from pathlib import Path
 
@@ -39,33 +37,58 @@ def departures(report):
     return {departure["rule"] for check in report["checks"] for departure in check["departures"]}
 
 
-def test_the_rules_of_etcd_are_departures(run_changed):
-    report = run_changed(
-        [
-            "vote_refused_if_leader_known",
-            "old_append_answered_with_commit",
-            "pre_vote_lease_needs_check_quorum",
-            "only_followers_obey_timeout_now",
-            "voter_added_directly",
-        ]
-    )
+DEPARTURES = {
+    "vote_refused_if_leader_known": {"a free vote goes to a current candidate exactly if it is up-to-date"},
+    "old_append_answered_with_commit": {
+        "a follower stores entries that follow its own",
+        "a follower adopts the leader's commit index",
+    },
+    "pre_vote_lease_needs_check_quorum": {"a pre-vote needs an up-to-date log, and a voter without a leader"},
+    "only_followers_obey_timeout_now": {"a successor starts an election at once"},
+    "voter_added_directly": {"learners_catch_up"},
+}
+
+
+def test_every_design_choice_is_needed_by_a_correct_change():
+    choices = read_shipped_suite("raft-full").checks[0].origin.notes.design_choices
+    assert set(choices) == set().union(*DEPARTURES.values())
+
+
+@pytest.mark.parametrize("name", DEPARTURES)
+def test_a_rule_of_etcd_is_a_departure(name, run_changed):
+    report = run_changed([name])
     assert problems(report) == {}
     assert (report["answer"], report["exit_code"]) == ("verified", 10)
-    assert departures(report) == set(read_shipped_suite("raft-full").checks[0].origin.notes.design_choices)
+    assert departures(report) == DEPARTURES[name]
 
 
-def test_optimizations_are_verified(run_changed):
-    report = run_changed(["commit_in_reply_handler", "heartbeat_with_commit", "conflict_hint_and_pipelining"])
+@pytest.mark.parametrize("name", ["commit_in_reply_handler", "heartbeat_with_commit", "conflict_hint_and_pipelining"])
+def test_an_optimization_is_verified(name, run_changed):
+    report = run_changed([name])
     assert problems(report) == {}
     assert (report["answer"], departures(report)) == ("verified", set())
 
 
-def test_a_no_op_on_election_keeps_the_proof_and_needs_longer_logs(run_changed):
+def set_max_log(suite, name, value):
+    """Return the text of a suite in which the check `name` has this `max_log`."""
+    start = suite.index("parameters = {", suite.index(f'name = "{name}"\n'))
+    end = suite.index(" }", start)
+    others = re.sub(r", max_log = \d+", "", suite[start:end])
+    return f"{suite[:start]}{others}, max_log = {value}{suite[end:]}"
+
+
+def test_a_no_op_on_election_is_verified_with_the_suggested_bounds(run_changed, monkeypatch):
+    # A single worker needs longer than the usual limit for all the larger searches.
+    monkeypatch.setattr("quorate.analyses.suite.outgrown_bounds.TOTAL_SECONDS", 900)
     report = run_changed(["no_op_on_election"])
     assert report["answer"] == "undecided"
-    assert "proof with joint consensus" not in problems(report)
-    assert "four servers" in problems(report)
-    assert {name: lines for name, lines in problems(report).items() if "max_log" not in " ".join(lines)} == {}
+    suite = Path("quorate.toml").read_text()
+    for name, lines in problems(report).items():
+        suite = set_max_log(suite, name, int(lines[-1].removeprefix("the check passes if you raise max_log to ")))
+    Path("quorate.toml").write_text(suite)
+    report = run_changed([])
+    assert problems(report) == {}
+    assert (report["answer"], departures(report)) == ("verified", set())
 
 
 def test_naive_pipelining_is_a_livelock(run_changed):
