@@ -36,7 +36,7 @@ def load(probe, folder):
             f"\n    @action(n=N)\n    def example_{number}(self, n):\n{textwrap.indent(body, ' ' * 8)}\n"
             for number, body in enumerate(bodies)
         )
-        imports = "from collections import Counter\nfrom itertools import *\n"
+        imports = "from collections import Counter\nfrom enum import IntEnum\nfrom itertools import *\n"
         return probe.load(imports + MODEL + "".join(actions), folder)()
 
     return with_actions

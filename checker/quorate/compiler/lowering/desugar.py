@@ -205,10 +205,10 @@ def bind_temps(values: list[ast.expr]) -> tuple[list[ast.stmt], list[ast.expr]]:
     """Assign each value to a temporary whose name cannot clash with user code. Return the assignments and names."""
     names = [f"the value at {value.lineno}:{value.col_offset}" for value in values]
     stmts = [make_assign(ast.copy_location(ast.Name(n, ast.Store()), v), v) for n, v in zip(names, values, strict=True)]
-    return stmts, [ast.copy_location(ast.Name(n, ast.Load()), v) for n, v in zip(names, values, strict=True)]
+    return [*stmts], [ast.copy_location(ast.Name(n, ast.Load()), v) for n, v in zip(names, values, strict=True)]
 
 
-def make_assign(target: ast.expr, value: ast.expr) -> ast.stmt:
+def make_assign(target: ast.expr, value: ast.expr) -> ast.Assign:
     return ast.copy_location(ast.Assign([target], value), target)
 
 
