@@ -37,7 +37,6 @@ MODULE_HINTS = {
 """Hints by standard library module. Each applies to all functions of its module."""
 
 LIBRARY_HINTS = {
-    "Counter": "count with items.count(x), or with sum(item == x for item in items)",
     "chain": "write [*first, *second]",
     "islice": "write list(items)[:n]",
     "accumulate": "write [sum(items[: k + 1]) for k in range(len(items))]",

@@ -41,6 +41,29 @@ def owns_collection(function: SourceFunction, name: str) -> bool:
     return not any(value.lineno <= last_line and _may_refer_to(function, value, name) for value in kept)
 
 
+def owns_counter(function: SourceFunction, name: str) -> bool:
+    """Return True if the local Counter `name` is only looked up until its last increment, so nothing else sees one."""
+    targets = (node.target for node in function.nodes if isinstance(node, ast.AugAssign))
+    entries = (target for target in targets if _is_name(_looked_up(target) or target, name))
+    # An alias or a view does not outlive an iteration of a loop, so only the order of the lines matters.
+    last_line = max(entry.lineno for entry in entries)
+    looked_up = set(map(_looked_up, function.nodes))
+    reads = (node for node in function.nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load))
+    return all(read in looked_up for read in reads if read.id == name and read.lineno <= last_line)
+
+
+def _looked_up(node: ast.AST) -> ast.expr | None:
+    """Return `d` for `d[key]`, `d.get(key)` and `key in d`."""
+    match node:
+        case (
+            ast.Subscript(mapping)
+            | ast.Call(ast.Attribute(mapping, "get"))
+            | ast.Compare(_, [ast.In() | ast.NotIn()], [mapping])
+        ):
+            return mapping
+    return None
+
+
 def _is_name(node: ast.AST, name: str) -> bool:
     return isinstance(node, ast.Name) and node.id == name
 
