@@ -2,11 +2,13 @@
 
 import random
 import textwrap
+from pathlib import Path
 
 import pytest
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
+from quorate.execution.explain_property import explain_property
 from quorate.search.symmetry.static_check import find_asymmetries
 
 MODEL = """
@@ -204,3 +206,21 @@ def test_unsupported_code_is_refused_with_a_hint(body, code, load):
     with pytest.raises(LoadError) as raised:
         compile_model(load([body]))
     assert {error.code for error in raised.value.diagnostics if error.hint} == {code}
+
+
+def test_a_missing_enum_value_is_reported_at_the_call(load):
+    model = load(["self.flag = Level(self.x + 1) is Level.HIGH"])
+    fault = next(iter(model.transitions(next(iter(model.initial_states()))))).fault
+    assert fault.kind == "key"
+    assert Path(fault.span.path).name.startswith("model_")
+
+
+def test_an_explanation_shows_the_names_that_a_filter_binds(probe, folder):
+    invariant = (
+        "    @invariant\n    def low(self):\n        return all(t < 1 for k in self.N if (t := self.term[k] + 1))\n"
+    )
+    action = "    @action()\n    def step(self):\n        self.x = 1\n"
+    model = probe.load(MODEL + action + invariant, folder)()
+    [prop] = model.model_properties()
+    reason = explain_property(prop, model.at(next(iter(model.initial_states()))))
+    assert dict(reason.bindings)["t"] == "1"

@@ -57,6 +57,9 @@ class SourcePrinter:
         if isinstance(node, ast.Name) and node.id in self.names:
             text = self.names[node.id]
             yield node, text if parent is None else parenthesize_operand(text, parent)
+        elif isinstance(node, ast.NamedExpr) and node.target.id in self.names:
+            # A value in place of the target would read as `1 := x`.
+            yield node, self.format(node.value)
         elif isinstance(node, ast.GeneratorExp | ast.ListComp | ast.SetComp):
             # Only the first iterable is evaluated outside the scope of the loop variables.
             first, *rest = node.generators

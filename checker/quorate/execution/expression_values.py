@@ -50,8 +50,15 @@ def iter_bindings(generators: list[ast.comprehension], env: dict[str, Any]) -> I
         binding = _bind_target(first.target, value)
         inner = {**env, **binding}
         if all(evaluate(condition, inner) for condition in first.ifs):
+            binding |= {name: inner[name] for name in filter_variables(first) if name in inner}
             for remaining in iter_bindings(rest, inner):
                 yield {**binding, **remaining}
+
+
+def filter_variables(generator: ast.comprehension) -> list[str]:
+    """Return the names that the `if` filters of a clause bind with `:=`."""
+    nodes = (node for condition in generator.ifs for node in ast.walk(condition))
+    return [node.target.id for node in nodes if isinstance(node, ast.NamedExpr)]
 
 
 def _bind_target(target: ast.expr, value: Any) -> dict[str, Any]:
