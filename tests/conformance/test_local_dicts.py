@@ -108,7 +108,7 @@ OTHERS = [
     "a, b = Counter(self.log), Counter(self.term.values())\nself.x = sum(a[k] * b[k] for k in a)",
     "c = Counter()\nfor t in self.log:\n    self.flag = t in c\n    c[t] += 1\n    self.x = c[1]\nself.log = list(c)",
     "for k in self.group:\n    c = Counter(self.log)\n    c[self.term[k]] += 1\n    self.x = max(c.values())",
-    "if self.flag:\n    c = Counter(self.log)\n    self.x = c[0]\nelse:\n    d = Counter(self.group)\n    self.x = d[n]",
+    "if self.flag:\n    c = Counter(self.log)\n    self.x = c[0]\nelse:\n    self.x = Counter(self.group)[n]",
     "d = {t: i for i, t in enumerate(self.log)}\nself.log = list(d.values())\nself.x = d[self.x]",
     "d = {v: k for k, v in self.vote.items() if v}\nself.vote[n] = d.get(n)\nself.x = len(d)",
     "d = {k: self.term[k] for k in self.group}\nself.log = [min(3, i + d[k]) for i, k in enumerate(d)]",

@@ -20,12 +20,25 @@ class M(Model):
     @action(n=N)
     def step(self, n):
 """
+HELPERS = """
+    def promote(self, k): self.peer[k].term = 1
+    def promote_later(self, *, node): self.promote(node)
+    def promote_all(self):
+        for n in self.group: self.peer[n].term = 1
+    def restart(self, k):
+        self.peer[k] = self.Peer(0, False)
+        self.peer[k].term = 1
+    def join(self, k):
+        self.group.add(k)
+        return True
+def enroll(model, k): model.join(k)
+"""
 
 
 @pytest.fixture
 def diagnostics(tmp_path):
     def of(body):
-        (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8))
+        (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + HELPERS)
         return [item for item in lint(str(tmp_path / "m.py")) if item.severity == "error" or item.code == "Q910"]
 
     return of
@@ -42,6 +55,16 @@ def diagnostics(tmp_path):
         ("me = self.peer[n]\nself.peer[n].term = 1 - me.term", False),
         ("old = set(self.group)\nself.group.add(n)\nself.x = len(old)", False),
         ("old = self.group\nif self.x:\n self.group.add(n)\n return\nself.x = len(old)", False),
+        ("me = self.peer[n]\nself.promote(n)\nself.x = me.term", True),
+        ("me = self.peer[n]\nself.promote_later(node=n)\nself.x = me.term", True),
+        ("me = self.peer[n]\nM.promote(self, n)\nself.x = me.term", True),
+        ("old = self.group\nif self.join(n): self.x = len(old)", True),
+        ("old = self.group\nenroll(self, n)\nself.x = len(old)", True),
+        ("peers = self.peer.values()\nself.promote(n)\nself.x = sum(p.term for p in peers)", True),
+        ("me = self.peer[n]\nself.promote(n)\nself.x = int(me.up)", False),
+        ("me = self.peer[n]\nself.restart(n)\nself.x = me.term", False),
+        ("me = self.peer[n]\nself.promote_all()\nself.x = me.term", False),
+        ("for k in self.N:\n me = self.peer[k]\n if k != n: self.promote(n)\n self.x = me.term", False),
     ],
 )
 def test_a_read_gets_a_warning_if_an_alias_would_give_another_value(diagnostics, body, is_stale):

@@ -20,7 +20,8 @@ def lead(self, i):
     Entry(
         "Q102",
         "`while` in an action",
-        "Loops must be bounded. Use `for`.",
+        "Loops must be bounded. Use `for _ in range(LIMIT)` with `break`, and add `else: assert False` to detect a "
+        "limit that is too low.",
         """\
 @action()
 def fill(self):

@@ -113,7 +113,8 @@ def advance(self, i):
     Entry(
         "Q310",
         "not a value",
-        "Types, functions, networks and the model itself are not values.",
+        "Types, functions, networks and the model itself are not values. Neither is a Counter, a dict that may lack "
+        "keys or a view, although a local may hold one.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -315,8 +316,9 @@ def take(self, i):
     ),
     Entry(
         "Q506",
-        "assignment to `self`",
-        "Use another name.",
+        "name that cannot be reassigned",
+        "`self` cannot be assigned, and a local that holds a Counter, a view or a dict that may lack keys can be "
+        "assigned only once. Use another name.",
         """\
 @action(i=Server)
 def lead(self, i):
