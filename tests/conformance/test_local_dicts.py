@@ -2,7 +2,6 @@
 
 import random
 import textwrap
-from pathlib import Path
 
 import pytest
 
@@ -93,8 +92,11 @@ OTHERS = [
     "self.log = [q for t in self.log if t and (q := 3 // t) > 1]",
     "self.log = [q for t in self.log if (q := 3 // t) > 5]",
     "self.x = next((t for k in self.group if (t := self.term[k]) > 1), 0)",
-    "self.x = Level(self.x) + 1",
-    "self.flag = self.Phase(self.log[0] if self.log else None) is self.Phase.BUSY",
+    "self.x = Level(self.x % 2 * 3) + 1",
+    "self.flag = Level(Level(self.x % 2 * 3)) is Level.LOW",
+    "[(k, m)] = Counter(self.log).most_common(1)\nself.x = k + m",
+    "self.x = self.largest(Counter(self.log))",
+    "self.flag = self.Phase(self.log[0] % 2 + 1) is self.Phase.BUSY",
     "value = self.values()\nself.x = value",
     "self.log = list(Counter(self.log))",
     "self.log = sorted(Counter(self.log).values())",
@@ -150,6 +152,8 @@ REFUSED = [
     ("d = {k: 1 for k in self.group}\nd[n] += 1", "Q310"),
     ("d = {k: self.term[k] for k in set(self.group)}\nself.log = list(d.values())", "Q111"),
     ("d = {self.term[k]: k for k in set(self.group)}\nself.vote[n] = d[0]", "Q111"),
+    ("d = {k: None for k in self.group}\nself.flag = d[n] is None", "Q308"),
+    ("d = {k: self.term for k in self.group}\nself.x = len(d[n])", "Q308"),
     ("d = {k: [1] for k in self.group}\nd[n].append(1)", "Q310"),
 ]
 
@@ -208,11 +212,12 @@ def test_unsupported_code_is_refused_with_a_hint(body, code, load):
     assert {error.code for error in raised.value.diagnostics if error.hint} == {code}
 
 
-def test_a_missing_enum_value_is_reported_at_the_call(load):
-    model = load(["self.flag = Level(self.x + 1) is Level.HIGH"])
-    fault = next(iter(model.transitions(next(iter(model.initial_states()))))).fault
-    assert fault.kind == "key"
-    assert Path(fault.span.path).name.startswith("model_")
+@pytest.mark.parametrize("value", ["self.x + 1", "self.x if self.flag else None"])
+def test_a_missing_enum_value_is_a_runtime_error(value, load, probe):
+    model = load([f"self.flag = Level({value}) is Level.HIGH"])
+    [state] = model.initial_states()
+    assert all(step.fault for step in model.transitions(state))
+    assert probe.Probe(model).steps(state)["example_0"].fault == "key"
 
 
 def test_an_explanation_shows_the_names_that_a_filter_binds(probe, folder):

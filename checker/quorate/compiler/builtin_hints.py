@@ -16,6 +16,7 @@ IO_HINT = "model external input as an action argument"
 LOOP_HINT = "write a comprehension or nested loops"
 MATH_HINT = "use integer arithmetic: +, -, *, //, %, min, max or abs"
 COLLECTIONS_HINT = "declare a Map, Set, Seq or Bag in the class body"
+COUNTER_HINT = "read it with [key], `in`, len() or a loop; from a helper, return the list of items instead"
 RECORD_HINT = "declare E = Record(a=..., b=...) in the class body, and write self.E(a=..., b=...)"
 REFLECTION_HINT = "access the attribute directly, as in self.job"
 

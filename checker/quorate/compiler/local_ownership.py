@@ -19,7 +19,8 @@ CONSUMERS = (*CONSTRUCTORS, "all", "any", "frozenset", "len", "max", "min", "sum
 
 def owns_collection(function: SourceFunction, name: str) -> bool:
     """Return True if assigning a new value to the local `name` is equivalent to modifying it in place."""
-    creations = [node for node in function.nodes if _creates(function, node, name)]
+    values = (value for node in function.nodes for value in _assigned_values(node, name))
+    creations = [value for value in values if _is_new_collection(function, value)]
     operators = [node for node in function.nodes if isinstance(node, ast.AugAssign) and _is_name(node.target, name)]
     calls = [node for node in function.nodes if isinstance(node, ast.Expr) and _mutated_local(node) == name]
     is_parameter = name in (*function.parameters, *function.keyword_only)
@@ -30,7 +31,7 @@ def owns_collection(function: SourceFunction, name: str) -> bool:
     ):
         return False
     # An operator with an operand from the state yields a snapshot, which no method can modify.
-    if operators and calls:
+    if calls and (operators or any(isinstance(value, ast.BinOp) for value in creations)):
         return False
     changes: list[ast.stmt] = [*operators, *calls]
     loops = [
@@ -73,18 +74,29 @@ def _is_builtin(function: SourceFunction, name: str) -> bool:
     return name not in (*function.code.__globals__, *code.co_varnames, *code.co_freevars, *code.co_cellvars)
 
 
-def _creates(function: SourceFunction, node: ast.AST, name: str) -> bool:
+def _assigned_values(node: ast.AST, name: str) -> list[ast.expr]:
+    """Return the expressions that a statement assigns to `name`, and to nothing else."""
     match node:
+        case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if len(targets) == len(values):
+            if not any(isinstance(item, ast.Starred) for item in (*targets, *values)):
+                return [value for target, value in zip(targets, values, strict=True) if _is_name(target, name)]
         case ast.Assign([target], value) | ast.AnnAssign(target, _, ast.expr() as value) if _is_name(target, name):
-            match value:
-                case ast.List() | ast.Set() | ast.ListComp() | ast.SetComp():
-                    return True
-                case ast.Call(ast.Name(callee)):
-                    return callee in CONSTRUCTORS and _is_builtin(function, callee)
-                case ast.Call(
-                    ast.Attribute(ast.Attribute(ast.Name(root)) | ast.Subscript(ast.Attribute(ast.Name(root))), "copy")
-                ):
-                    return [root] == function.parameters[:1]
+            return [value]
+    return []
+
+
+def _is_new_collection(function: SourceFunction, value: ast.expr) -> bool:
+    match value:
+        case ast.List() | ast.Set() | ast.ListComp() | ast.SetComp():
+            return True
+        case ast.BinOp(op=ast.BitOr() | ast.BitAnd() | ast.BitXor() | ast.Sub()):
+            return True
+        case ast.Call(ast.Name(callee)):
+            return callee in CONSTRUCTORS and _is_builtin(function, callee)
+        case ast.Call(
+            ast.Attribute(ast.Attribute(ast.Name(root)) | ast.Subscript(ast.Attribute(ast.Name(root))), "copy")
+        ):
+            return [root] == function.parameters[:1]
     return False
 
 
@@ -99,6 +111,9 @@ def _kept_values(node: ast.AST) -> Iterator[ast.expr]:
     """Yield the expressions whose value outlives their evaluation, other than in the state, which copies it."""
     match node:
         case ast.Assign([ast.Attribute() | ast.Subscript()]):
+            return
+        case ast.AugAssign(value=ast.Name()):
+            # An operator copies the elements of its operand.
             return
         case ast.Assign() | ast.AnnAssign() | ast.AugAssign() | ast.NamedExpr() if node.value:
             yield node.value

@@ -28,6 +28,7 @@ HELPERS = """
     def restart(self, k):
         self.peer[k] = self.Peer(0, False)
         self.peer[k].term = 1
+    def follow(self, k, leader): self.peer[k].term = leader.term
     def join(self, k):
         self.group.add(k)
         return True
@@ -62,6 +63,9 @@ def diagnostics(tmp_path):
         ("old = self.group\nenroll(self, n)\nself.x = len(old)", True),
         ("peers = self.peer.values()\nself.promote(n)\nself.x = sum(p.term for p in peers)", True),
         ("me = self.peer[n]\nself.promote(n)\nself.x = int(me.up)", False),
+        ("me = self.peer[n]\nself.promote(n)\nself.follow(n, me)", True),
+        ("me = self.peer[n]\nself.promote(n)\nself.peer[n] = me", False),
+        ("for k in self.N:\n a, b = self.peer[n], self.peer[k]\n self.follow(k, a)\n self.follow(n, b)", False),
         ("me = self.peer[n]\nself.restart(n)\nself.x = me.term", False),
         ("me = self.peer[n]\nself.promote_all()\nself.x = me.term", False),
         ("for k in self.N:\n me = self.peer[k]\n if k != n: self.promote(n)\n self.x = me.term", False),
@@ -105,6 +109,10 @@ def test_definite_assignment_follows_the_control_flow(diagnostics, body, codes):
         "a = []\nb = []\nfor k in range(2):\n a.append(k)\n self.x = len(b)\n b = a",
         "a = [0]\nfor k in a:\n if not k: a.append(1)",
         "a = set()\na |= self.group\na.add(n)",
+        "a = self.group | {n}\na.add(n)",
+        "a = {n} | {n}\nb = a\na |= self.group\nself.x = len(b)",
+        "a, b = [], []\na, b = b, a\na.append(1)",
+        "a = []\nb = []\nb += [a]\na.append(1)\nself.x = len(b[0])",
     ],
 )
 def test_a_shared_collection_cannot_be_modified(diagnostics, body):

@@ -308,4 +308,8 @@ def replace_slice(target: ast.Subscript, bounds: ast.Slice, items: ast.expr | No
 def flatten_starred(starred: ast.expr) -> ast.expr:
     """Rewrite `*groups` as the set of the elements of all groups."""
     assert isinstance(starred, ast.Starred)
-    return parse_expr("{item for group in GROUPS for item in group}", starred, {"GROUPS": starred.value})
+    groups = starred.value
+    if isinstance(groups, ast.GeneratorExp):
+        # `*` exhausts the generator before the call.
+        groups = ast.copy_location(ast.ListComp(groups.elt, groups.generators), groups)
+    return parse_expr("{item for group in GROUPS for item in group}", starred, {"GROUPS": groups})
