@@ -311,7 +311,7 @@ REFUSED = {
     "self.busy[self.Worker[0]] = True": ("Q308", "self.Worker[0]", "argument of the action"),
     # Enum members, booleans and nodes used as integers
     "self.job = 2": ("Q301", "2", "Job.WAITING"),
-    "self.job = Job(2)": ("Q211", "Job(2)", "Job.WAITING"),
+    "self.job = Job()": ("Q211", "Job()", "Job.WAITING"),
     "self.job = Job['TAKEN']": ("Q308", "Job['TAKEN']", "Job.WAITING"),
     "self.job += 1": ("Q305", "self.job += 1", "match"),
     "self.n = self.busy[w]": ("Q301", "self.busy[w]", "int(...)"),
