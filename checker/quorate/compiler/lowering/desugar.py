@@ -205,10 +205,10 @@ def bind_temps(values: list[ast.expr]) -> tuple[list[ast.stmt], list[ast.expr]]:
     """Assign each value to a temporary whose name cannot clash with user code. Return the assignments and names."""
     names = [f"the value at {value.lineno}:{value.col_offset}" for value in values]
     stmts = [make_assign(ast.copy_location(ast.Name(n, ast.Store()), v), v) for n, v in zip(names, values, strict=True)]
-    return stmts, [ast.copy_location(ast.Name(n, ast.Load()), v) for n, v in zip(names, values, strict=True)]
+    return [*stmts], [ast.copy_location(ast.Name(n, ast.Load()), v) for n, v in zip(names, values, strict=True)]
 
 
-def make_assign(target: ast.expr, value: ast.expr) -> ast.stmt:
+def make_assign(target: ast.expr, value: ast.expr) -> ast.Assign:
     return ast.copy_location(ast.Assign([target], value), target)
 
 
@@ -308,4 +308,8 @@ def replace_slice(target: ast.Subscript, bounds: ast.Slice, items: ast.expr | No
 def flatten_starred(starred: ast.expr) -> ast.expr:
     """Rewrite `*groups` as the set of the elements of all groups."""
     assert isinstance(starred, ast.Starred)
-    return parse_expr("{item for group in GROUPS for item in group}", starred, {"GROUPS": starred.value})
+    groups = starred.value
+    if isinstance(groups, ast.GeneratorExp):
+        # `*` exhausts the generator before the call.
+        groups = ast.copy_location(ast.ListComp(groups.elt, groups.generators), groups)
+    return parse_expr("{item for group in GROUPS for item in group}", starred, {"GROUPS": groups})
