@@ -24,6 +24,9 @@ def classify_exception(error: BaseException) -> str | None:
             return "key"
         case IndexError():
             return "index"
+        case ValueError() if "is not a valid" in text:
+            # Raised by calling an enum with a value that no member has.
+            return "key"
         case ValueError() if "empty" in text or "not in" in text:
             # Raised by `min([])` and `[].index(x)`.
             return "empty"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import enum
 import linecache
 import os
 import sys
@@ -166,13 +167,14 @@ def is_quorate_source(path: str) -> bool:
 
 
 def exception_span(error: BaseException) -> Span | None:
-    """Return the source span of the innermost traceback frame outside the Quorate package."""
+    """Return the source span of the innermost traceback frame outside the Quorate package and `enum`."""
     # This is a hot path, and the `traceback` module would load the source of every frame.
     if isinstance(error.__cause__, StopIteration):
         error = error.__cause__
     innermost, trace = None, error.__traceback__
     while trace is not None:
-        if not is_quorate_source(trace.tb_frame.f_code.co_filename):
+        frame = trace.tb_frame
+        if not is_quorate_source(frame.f_code.co_filename) and frame.f_globals is not vars(enum):
             innermost = trace
         trace = trace.tb_next
     if innermost is None:
