@@ -66,7 +66,7 @@ class BugHunter:
             properties=self._claimed_properties(check, instance),
             seconds=min(self.seconds_left, check.limits.get("max_time", HUNT_SECONDS)),
             interrupted=self.interrupted,
-            on_progress=self.on_progress,
+            on_progress=lambda activity: self.on_progress(f"hunting for a bug: {activity}"),
         )
         self.seconds_left -= result.seconds
         if result.violation is None:

@@ -6,6 +6,7 @@ only after the check has passed with it.
 
 from __future__ import annotations
 
+import math
 import re
 import time
 from collections import defaultdict
@@ -19,9 +20,12 @@ from quorate.analyses.suite.hunt import format_check
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.scheduler import run_checks
 from quorate.data.errors import join_names
+from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.results import CheckResult
-from quorate.data.verdict import Inconclusive, Vacuous
+from quorate.data.trace import violation_name
+from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
+from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 
 TOTAL_SECONDS = 300.0
@@ -42,6 +46,10 @@ class _OutgrownCheck:
     untried: list[Raises]
     tried: list[dict[str, int]] = field(default_factory=list)
     solution: dict[str, int] | None = None
+    side_effects: list[str] = field(default_factory=list)
+    """What else changes with the solution, as clauses that follow "it then"."""
+    is_cut_short: bool = False
+    """True if a larger search was stopped before it had a result."""
 
     def next_raises(self, helpful: set[str]) -> Raises:
         """Return the fewest raises, preferring the bounds that have helped other checks."""
@@ -56,26 +64,43 @@ class _OutgrownCheck:
         return replace(
             check,
             parameters={**check.parameters, **{name: str(value) for name, value in raises}},
-            limits={"max_time": SECONDS_PER_SEARCH, **check.limits},
+            limits={**check.limits, "max_time": min(SECONDS_PER_SEARCH, check.limits.get("max_time", math.inf))},
+            # With enough room, the search may no longer reach any bound.
+            verdict=None if check.verdict == HoldsWithinBounds.name else check.verdict,
             expected_counts={},
         )
+
+    def solve(self, raises: Raises, larger: CheckOutcome) -> None:
+        """Record the raises with which the check has passed."""
+        check = self.outcome.check
+        assert isinstance(check, SearchCheck)
+        self.solution = dict(raises)
+        self.untried.clear()
+        if check.verdict not in (None, larger.verdict):
+            self.side_effects.append(f'needs verdict = "{larger.verdict}"')
+        if check.expected_counts:
+            self.side_effects.append(f"needs {join_names(list(check.expected_counts))} updated")
+        self.side_effects += [f'departs from the rule "{departure.rule}"' for departure in larger.departures]
 
 
 class BoundAdviser:
     """The larger searches after one run. `notes` summarizes their advice, and `bugs` has any violation found."""
 
-    def __init__(self, workers: int, interrupted: Callable[[], bool]) -> None:
+    def __init__(self, workers: int, interrupted: Callable[[], bool], on_progress: Callable[[str], None]) -> None:
         self.workers = workers
         self.interrupted = interrupted
+        self.on_progress = on_progress
         self.notes: list[str] = []
         self.bugs: list[CheckOutcome] = []
         self._deadline = time.monotonic() + TOTAL_SECONDS
         self._helpful: set[str] = set()
+        self._expected_violations: set[tuple[str, str] | None] = set()
 
     def advise(self, outcomes: Sequence[CheckOutcome]) -> tuple[CheckOutcome, ...]:
         """Return the outcomes, with the advice added to the problems of each outgrown search."""
         if any(outcome.is_unexpected_violation for outcome in outcomes):
             return tuple(outcomes)
+        self._expected_violations = {_violation(outcome) for outcome in outcomes if outcome.is_expected_violation}
         outgrown: list[_OutgrownCheck] = []
         with OptionalStep("the search for larger bounds failed", self.notes.append):
             outgrown += _outgrown_checks(outcomes)
@@ -99,24 +124,38 @@ class BoundAdviser:
             if not attempts:
                 return
             searches = [check.enlarged(raises) for check, raises in attempts]
+            self.on_progress(f"trying larger bounds in {pluralize(len(searches), 'check')}")
             for outcome in run_checks(searches, self.workers, self._should_stop):
                 for search, (check, raises) in zip(searches, attempts, strict=True):
                     if search == outcome.check:
                         self._record(check, raises, outcome)
 
     def _record(self, check: _OutgrownCheck, raises: Raises, outcome: CheckOutcome) -> None:
-        if self.bugs:
+        # A suite may keep a bound low because it knows of a violation beyond it.
+        if self.bugs or _violation(outcome) in self._expected_violations:
             return
         if outcome.is_unexpected_violation:
             search = replace(check.enlarged(raises), title="", limits=check.outcome.check.limits)
             self.bugs.append(replace(outcome, check=search, check_to_add=format_check(search)))
         elif not outcome.problems:
-            check.solution = dict(raises)
-            check.untried.clear()
-            self._helpful.update(check.solution)
+            check.solve(raises, outcome)
+            self._helpful.update(dict(raises))
+        elif not outcome.has_run or _has_reached_limit(outcome):
+            check.is_cut_short = True
         elif len(raises) < MAX_RAISES:
             further = [(*raises, bound) for bound in _larger_bounds(outcome).items()]
             check.untried += [other for other in further if dict(other) not in check.tried]
+
+
+def _violation(outcome: CheckOutcome) -> tuple[str, str] | None:
+    """Return the model and the property of an outcome's counterexample."""
+    trace = outcome.counterexample
+    return None if trace is None else (outcome.check.spec, violation_name(trace))
+
+
+def _has_reached_limit(outcome: CheckOutcome) -> bool:
+    verdict = outcome.result.verdict if isinstance(outcome.result, CheckResult) else None
+    return isinstance(verdict, Inconclusive) and verdict.cause != "other"
 
 
 def _outgrown_checks(outcomes: Sequence[CheckOutcome]) -> Iterator[_OutgrownCheck]:
@@ -126,38 +165,46 @@ def _outgrown_checks(outcomes: Sequence[CheckOutcome]) -> Iterator[_OutgrownChec
 
 
 def _larger_bounds(outcome: CheckOutcome) -> dict[str, int]:
-    """Return the next value of each parameter that pruned a search, if the search may have failed for that reason."""
+    """Return the next value of each `Bound` that pruned a search, if the search may have failed for that reason."""
     result, check = outcome.result, outcome.check
     if not isinstance(check, SearchCheck) or not isinstance(result, CheckResult) or not check.expects_to_hold:
         return {}
     is_open_at_bound = isinstance(result.verdict, Inconclusive) and result.verdict.cause == "other"
     if not result.cuts or not outcome.has_run or not (is_open_at_bound or isinstance(result.verdict, Vacuous)):
         return {}
-    meta = check.load_instance()._meta
-    declared = meta.parameters()
-    larger = increment_parameters(declared, meta.parameter_values)
-    mentioned = {word for cut in result.cuts for word in re.findall(r"\w+", cut.condition)}
-    # A condition may read its bound through a helper or a local variable.
-    names = [name for name in larger if name in mentioned] or [name for name in larger if declared[name].is_bound]
-    if is_open_at_bound:
+    model = check.load_instance()
+    # Raising any other parameter would change the protocol, as when servers outgrow a fixed quorum.
+    bounds = {name: param for name, param in model._meta.parameters().items() if param.is_bound}
+    pruning: set[str] = set()
+    for cut in result.cuts:
+        # A condition may read its bound through a helper or a local variable.
+        pruning |= bounds.keys() & re.findall(r"\w+", cut.condition) or bounds.keys()
+    larger = {}
+    for name, value in increment_parameters(bounds, model._meta.parameter_values).items():
         # Liveness needs room for every execution to finish, and spare room adds no states.
-        for name in names:
-            doubled = max(2 * (larger[name] - 1), larger[name])
-            larger[name] = min(doubled, declared[name].maximum or doubled)
-    return {name: larger[name] for name in sorted(names, key=larger.__getitem__)}
+        doubled = max(2 * (value - 1), value)
+        candidates = [min(doubled, bounds[name].maximum or doubled), value] if is_open_at_bound else [value]
+        valid = [candidate for candidate in candidates if satisfies_assumptions(model, {name: candidate})]
+        if name in pruning and valid:
+            larger[name] = valid[0]
+    return {name: larger[name] for name in sorted(larger, key=larger.__getitem__)}
 
 
 def _describe(check: _OutgrownCheck) -> str:
-    if check.solution is None:
-        return f"pruned by {join_names(check.bounds)}; no larger value is known to pass"
-    return "the check passes if you raise " + join_names([f"{name} to {n}" for name, n in check.solution.items()])
+    if check.solution is not None:
+        raises = join_names([f"{name} to {value}" for name, value in check.solution.items()])
+        side_effects = f"; it then {join_names(check.side_effects)}" if check.side_effects else ""
+        return f"the check passes if you raise {raises}{side_effects}"
+    is_unfinished = check.is_cut_short or check.untried
+    finding = "the search for a larger value did not finish" if is_unfinished else "no larger value is known to pass"
+    return f"pruned by {join_names(check.bounds)}; {finding}"
 
 
 def _summarize(checks: Sequence[_OutgrownCheck]) -> Iterator[str]:
-    """Yield one note for each setting that checks need, and one for each check that still fails."""
+    """Yield one note for each setting that checks need, and one for each check that needs more."""
     labels = defaultdict(list)
     for check in checks:
-        if check.solution is None:
+        if check.solution is None or check.side_effects:
             yield f"{check.outcome.check.label}: {_describe(check)}"
         else:
             labels[tuple(sorted(check.solution.items()))].append(f'"{check.outcome.check.label}"')

@@ -53,7 +53,7 @@ class SuiteObserver:
         """Stop any thread, because the remaining steps may fork."""
 
     def on_hunt(self, activity: str) -> None:
-        """Receive the description of a search for the bug behind a lost proof."""
+        """Receive the description of an extra search: for a larger bound, or for the bug behind a lost proof."""
 
 
 def run_suite(
@@ -106,7 +106,7 @@ def run_suite(
         check_run = _SelectedRun(baselines, previous, cache, stopped, observer, fail_fast)
         workers = workers or default_workers()
         outcomes = check_run.run(checks, workers)
-        adviser = BoundAdviser(workers, stopped)
+        adviser = BoundAdviser(workers, stopped, observer.on_hunt)
         outcomes = adviser.advise(outcomes)
         outcomes += tuple(map(previous.point_at_edit, adviser.bugs))
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)

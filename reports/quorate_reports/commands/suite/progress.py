@@ -79,7 +79,7 @@ class SuiteProgress(SuiteObserver):
     def on_hunt(self, activity: str) -> None:
         if not self.quiet:
             self.status = self.status or StatusLine(sys.stderr, width=self.page.width)
-            self.status.show(f"hunting for a bug: {activity}")
+            self.status.show(activity)
 
     def close(self) -> None:
         if self.status is not None:

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from quorate import run_suite
+from quorate.analyses.suite.run import SuiteObserver
 
 MODEL = """
 from quorate import *
@@ -48,11 +49,11 @@ class Job(Model):
 def run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
-    def run(entries, parameters="", *, kind="reachable", limit=99):
+    def run(entries, parameters="", *, kind="reachable", limit=99, **options):
         text = MODEL.replace("PROPERTY", kind).replace("RETRIES", str(kind == "reachable"))
         Path("m.py").write_text(text.replace("ENTRIES", str(entries)).replace("LIMIT", str(limit)))
         Path("quorate.toml").write_text(f'[[check]]\nname = "job"\nmodel = "m.py"\nparameters = {{ {parameters} }}\n')
-        return run_suite(workers=1)
+        return run_suite(workers=1, **options)
 
     return run
 
@@ -85,3 +86,79 @@ def test_a_violation_at_a_larger_bound_is_reported(run):
     assert result.answer == "broken"
     assert "max_log = 3" in result.outcomes[-1].check_to_add
     assert not any("larger bound" in note for note in result.notes)
+
+
+COUNTER = """
+from quorate import *
+
+class Counter(Model):
+    room = Bound(1)
+    nodes = Param(1)
+    x = Int(0, 9, init=0)
+    ASSUMPTION
+
+    def has_room(self):
+        return self.x < self.room * self.nodes
+
+    @action
+    def step(self):
+        require(self.x < 2)
+        within(GUARD)
+        self.x += 1
+
+    @reachable
+    def done(self):
+        return self.x == 2
+
+    @invariant
+    def small(self):
+        return SMALL
+"""
+CHECK = '[[check]]\nname = "count"\nmodel = "m.py"\n'
+KNOWN = '[[check]]\nmodel = "m.py"\nparameters = { room = 2 }\nverdict = "violated"\nproperty = "small"\n'
+RAISE = "the check passes if you raise room to 2"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("suite", "changes", "advice"),
+    [
+        (CHECK, {"GUARD": "self.has_room()"}, RAISE),
+        (CHECK, {"SMALL": "self.nodes == 1"}, RAISE),
+        (CHECK + "distinct = 2", {}, f"{RAISE}; it then needs distinct updated"),
+        (CHECK + 'verdict = "holds within bounds"', {}, f'{RAISE}; it then needs verdict = "holds"'),
+        (
+            f'design_choices = ["small"]\n{CHECK}',
+            {"SMALL": "self.x < 2"},
+            f'{RAISE}; it then departs from the rule "small"',
+        ),
+        (CHECK + KNOWN, {"SMALL": "self.x < 2"}, "pruned by room; no larger value is known to pass"),
+        (CHECK, {"ASSUMPTION": "fits = Assume(nodes, at_least=room)", "SMALL": "self.x < 2"}, None),
+    ],
+    ids=["helper", "other parameter", "counts", "verdict", "departure", "known violation", "assumption"],
+)
+def test_advice_is_complete_and_reports_no_false_bug(suite, changes, advice, tmp_path):
+    text = COUNTER
+    defaults = {"GUARD": "self.x < self.room * self.nodes", "SMALL": "self.x < 3", "ASSUMPTION": ""}
+    for placeholder, code in (defaults | changes).items():
+        text = text.replace(placeholder, code)
+    (tmp_path / "m.py").write_text(text)
+    (tmp_path / "quorate.toml").write_text(suite)
+    result = run_suite(tmp_path, workers=1)
+    assert result.answer == "failed"
+    assert [line for line in result.outcomes[0].problems if "room to" in line or "pruned by" in line] == (
+        [advice] if advice else []
+    )
+
+
+@pytest.mark.slow
+def test_an_interrupted_search_for_a_bound_says_so(run):
+    class Interrupter(SuiteObserver):
+        is_interrupted = False
+
+        def on_hunt(self, activity):
+            self.is_interrupted = True
+
+    observer = Interrupter()
+    result = run(entries=4, observer=observer, interrupted=lambda: observer.is_interrupted)
+    assert result.outcomes[0].problems[-1].endswith("the search for a larger value did not finish")
