@@ -229,3 +229,15 @@ def test_an_explanation_shows_the_names_that_a_filter_binds(probe, folder):
     [prop] = model.model_properties()
     reason = explain_property(prop, model.at(next(iter(model.initial_states()))))
     assert dict(reason.bindings)["t"] == "1"
+
+
+@pytest.mark.parametrize(("stop", "is_whole"), [("2 + 1", True), ("1 + 1", False), ("3 + 0 * self.log[0]", False)])
+def test_a_comprehension_over_a_computed_range_must_cover_the_keys(stop, is_whole, probe, folder):
+    declaration = "    square = Map(Int(0, 2), Int(0, 4), init=0)\n"
+    action = f"    @action()\n    def step(self):\n        self.square = {{k: k * k for k in range({stop})}}\n"
+    model = probe.load(MODEL + declaration + action, folder)()
+    if is_whole:
+        assert probe.differences(probe.Probe(model), next(iter(model.initial_states()))) == []
+    else:
+        with pytest.raises(LoadError, match="must cover every key"):
+            compile_model(model)

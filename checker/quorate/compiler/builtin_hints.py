@@ -160,3 +160,9 @@ def _top_level_module(function: Any) -> str:
     if module is None:
         module = getattr(owner if isinstance(owner, type) else type(owner), "__module__", None)
     return str(module).partition(".")[0]
+
+
+def missing_init_hint(kind: object, name: str) -> str | None:
+    """Return the hint for a collection type that is used like a collection, or None for anything else."""
+    is_collection = isinstance(kind, MapType | SeqType | SetType | BagType)
+    return f"give it init=... to make {name} a state variable" if is_collection else None
