@@ -6,8 +6,8 @@ import sys
 from pathlib import Path
 
 import pytest
+from lint_file import lint
 
-from quorate.compiler.lint import lint
 from quorate.data.errors import Exit, LoadError
 from quorate.language.model import Model
 

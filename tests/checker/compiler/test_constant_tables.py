@@ -3,9 +3,9 @@
 from enum import Enum
 
 import pytest
+from lint_file import lint
 
 from quorate import Int, Model, Var, action, check, invariant, require
-from quorate.compiler.lint import lint
 
 
 class Place(Enum):

@@ -3,10 +3,10 @@
 import re
 
 import pytest
+from lint_file import lint
 
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
 from quorate.compiler.diagnostics.errors_page import documented_entries
-from quorate.compiler.lint import lint
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 

@@ -3,8 +3,7 @@
 import textwrap
 
 import pytest
-
-from quorate.compiler.lint import lint
+from lint_file import lint
 
 MODEL = """\
 from quorate import *

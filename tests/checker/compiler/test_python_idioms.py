@@ -4,10 +4,10 @@ import re
 import sys
 
 import pytest
+from lint_file import lint
 
 import quorate
 from quorate import Bool, Int, Param, Seq
-from quorate.compiler.lint import lint
 from quorate.data.errors import DeclarationError, Diagnostic
 from quorate.language.loading.finder import find_model
 

@@ -1,6 +1,7 @@
 """Tests for unions of record types in searches, proofs and diagnostics."""
 
 import pytest
+from lint_file import lint
 
 from quorate import (
     Bool,
@@ -23,7 +24,6 @@ from quorate import (
     require,
     rerun,
 )
-from quorate.compiler.lint import lint
 from quorate.data.errors import DeclarationError, LoadError
 from quorate.data.verdict import Holds, Proved, Violated
 from quorate.execution.rerun_outcome import Still

@@ -1,6 +1,7 @@
 """Tests for `Version`, an unbounded counter that has a finite state space because only relative order is stored."""
 
 import pytest
+from lint_file import lint
 
 from quorate import (
     Bool,
@@ -25,7 +26,6 @@ from quorate import (
     rerun,
     step_invariant,
 )
-from quorate.compiler.lint import lint
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
 from quorate.execution.rerun_outcome import Still

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 import pytest
+from lint_file import lint
 
-from quorate.compiler.lint import lint
 from quorate.data.errors import Exit, LoadError
 
 SHOP = """\

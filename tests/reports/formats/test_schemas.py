@@ -10,11 +10,18 @@ from jsonschema import Draft202012Validator, ValidationError
 
 from quorate.data.errors import Exit
 from quorate.execution.trace_files.trace_file import trace_to_data
+from quorate_reports import extension_table
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.formats.proof_json import proof_result_to_data
-from quorate_reports.formats.schemas import bundled_schema, schema_names
+from quorate_reports.formats.schemas import SCHEMA_DIR, bundled_schema
 
 TRACES = ["trace", "fault_trace", "long_trace", "lasso", "cti_trace"]
+
+
+def schema_names():
+    """Return the names of the reports that have a schema: the commands, and "trace" for trace files."""
+    names = {path.name.removesuffix(".schema.json") for path in SCHEMA_DIR.glob("*.schema.json")}
+    return sorted({*names, *extension_table.SCHEMA_DIRS} - {"common"})
 
 
 def writes_json(command):

@@ -15,13 +15,6 @@ from quorate_reports import extension_table
 
 SCHEMA_DIR = Path(__file__).parent
 URN_PREFIX = "urn:quorate:schema:"
-COMMON_SCHEMA = "common"
-
-
-def schema_names() -> tuple[str, ...]:
-    """Return the names of the reports that have a schema: the commands, and "trace" for trace files."""
-    names = [path.name.removesuffix(".schema.json") for path in SCHEMA_DIR.glob("*.schema.json")]
-    return tuple(name for name in sorted([*names, *extension_table.SCHEMA_DIRS]) if name != COMMON_SCHEMA)
 
 
 def bundled_schema(name: str) -> dict[str, Any]:

@@ -1,11 +1,11 @@
 """A receipt counts every failure that it meets, names what it could not check, and accepts correct designs."""
 
 import pytest
+from lint_file import lint
 
 from quorate import prove
 from quorate.analyses.mutation.checks import CheckSetup
 from quorate.analyses.mutation.mutants import generate_mutants
-from quorate.compiler.lint import lint
 from quorate.extensions.receipt.receipt import _ReceiptBuilder, build_receipt
 from quorate.extensions.receipt.receipt_caveats import describe_caveat
 from quorate.extensions.receipt.receipt_findings import describe_finding

@@ -5,8 +5,8 @@ import json
 from pathlib import Path
 
 import pytest
+from lint_file import lint
 
-from quorate.compiler.lint import lint
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import installed_model_names
 from quorate_reports.text.console import COLOR_ESCAPES, MONOCHROME_ESCAPES, TextPage
