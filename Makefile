@@ -176,7 +176,7 @@ baselines: $(RUNTIME)
 
 benchmark: $(RUNTIME)
 	@$(BIN)/python benchmarks/peers.py
-	@$(BIN)/python benchmarks/late_messages.py
+	@$(BIN)/python benchmarks/raft_full.py
 	@$(BIN)/python benchmarks/cores.py
 	@$(BIN)/python benchmarks/waiting.py
 	@$(BIN)/python benchmarks/costs.py

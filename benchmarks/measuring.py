@@ -55,6 +55,11 @@ class Run:
     peak: int
     report: dict[str, Any]
 
+    @property
+    def search(self) -> float:
+        """The wall-clock seconds of the search itself, without start-up and compilation."""
+        return float(self.report["seconds"]["explore"])
+
 
 def environment(cache: Path) -> dict[str, str]:
     """Return an environment with a private cache and with bytecode caching enabled, as in a normal installation."""

@@ -12,8 +12,6 @@ from pathlib import Path
 from measuring import BY_HAND, HERE, again, command, processor_seconds
 
 TURNS, TURNS_OF_SPIN = 5, 2
-LEAST_SECONDS = 0.05
-"""Shorter searches are indistinguishable from start-up time."""
 
 
 def compiled_by_hand(name: str, folder: Path) -> Path | None:
@@ -36,8 +34,7 @@ def compiled_by_spin(name: str, folder: Path) -> Path | None:
 
 
 def row(name: str, folder: Path) -> list[str]:
-    """Run the programs alternately and report each one's minimum CPU time. Quorate's start-up time is subtracted,
-    because the others start no interpreter. All must report the same state count."""
+    """Run the programs alternately and report each one's minimum time. All must report the same state count."""
     check = partial(command, *BY_HAND[name].arguments, "--threads", "1", cache=folder)
     by_hand, pan = compiled_by_hand(name, folder), compiled_by_spin(name, folder)
     seconds = defaultdict[str, list[float]](list)
@@ -45,9 +42,8 @@ def row(name: str, folder: Path) -> list[str]:
         run, usual = again(check), again(partial(check, every_state=False))
         states = run.report["states"]
         assert usual.report["states"] == states
-        seconds["every state"].append(run.processor)
-        seconds["with symmetry"].append(usual.processor)
-        seconds["start"].append(again(partial(check, "--max-states", "10")).processor)
+        seconds["every state"].append(run.search)
+        seconds["with symmetry"].append(usual.search)
         if by_hand:
             spent, output = again(partial(processor_seconds, by_hand))
             assert output.split() == [str(states["distinct"]), str(states["generated"])], output
@@ -56,8 +52,8 @@ def row(name: str, folder: Path) -> list[str]:
             spent, output = processor_seconds(pan, "-w24", "-m10000")
             assert f"{states['distinct']} states, stored" in output, output
             seconds["SPIN"].append(spent)
-    own = min(seconds["every state"]) - min(seconds["start"])
-    with_symmetry = max(LEAST_SECONDS, min(seconds["with symmetry"]) - min(seconds["start"]))
+    own = min(seconds["every state"])
+    with_symmetry = min(seconds["with symmetry"])
     peers = [min(seconds[peer], default=None) for peer in ("C++", "SPIN")]
     speedups = [_speedup(theirs, ours) for ours in (own, with_symmetry) for theirs in peers]
     return [f"`{BY_HAND[name].model}`", f"{states['distinct']:,}", f"{own:.2f}", *speedups]

@@ -1,8 +1,7 @@
 """Compares Quorate with TLC on two-phase commit, as Markdown: `TLA2TOOLS=tla2tools.jar python benchmarks/tlc.py`.
 
 `quorate diff two_phase_commit.tla two-phase-commit` confirms that both models have the same states and transitions.
-Both tools use one thread, no symmetry reduction and one invariant. Quorate's search is too short to separate from its
-start-up, so the speedup is a lower bound: it compares Quorate's whole process with TLC's time minus its start-up.
+Both tools use one thread, no symmetry reduction and one invariant. Each search is timed by its own tool.
 """
 
 from __future__ import annotations
@@ -20,23 +19,19 @@ MANAGERS = 8
 MODEL = ["two-phase-commit", "--only", "consistent", "--threads", "1", "--no-z3"]
 
 
-def by_tlc(jar: str, managers: int, folder: Path) -> tuple[float, int]:
-    """Return TLC's CPU seconds and state count."""
-    names = ", ".join(f"rm{number}" for number in range(managers))
-    configuration = folder / f"{managers}.cfg"
+def by_tlc(jar: str, folder: Path) -> tuple[float, float, int]:
+    """Return the seconds that TLC reports, the CPU seconds of its process, and its state count."""
+    names = ", ".join(f"rm{number}" for number in range(MANAGERS))
+    configuration = folder / "model.cfg"
     configuration.write_text(f"SPECIFICATION Spec\nINVARIANT Consistent\nCONSTANT RM = {{{names}}}\n")
-    java = ["java", "-XX:+UseSerialGC", "-cp", jar, "tlc2.TLC", "-workers", "1", "-deadlock", "-metadir", str(folder)]
-    seconds, told = processor_seconds(*java, "-config", configuration, HERE / "two_phase_commit.tla")
-    states = re.search(r"(\d+) distinct states found, 0 states left", told)
-    if states is None:
-        sys.exit(f"TLC does not say how many states there are:\n{told}")
-    return seconds, int(states[1])
-
-
-def by_quorate(managers: int, cache: Path) -> tuple[float, int]:
-    """Return Quorate's CPU seconds and state count."""
-    run = command(*MODEL, "-p", f"resource_managers={managers}", cache=cache)
-    return run.processor, run.report["states"]["distinct"]
+    java = ["java", "-XX:+UseSerialGC", "-cp", jar, "tlc2.TLC", "-tool", "-workers", "1", "-deadlock"]
+    model = ["-metadir", str(folder), "-config", str(configuration), str(HERE / "two_phase_commit.tla")]
+    processor, output = processor_seconds(*java, *model)
+    states = re.search(r"(\d+) distinct states found, 0 states left", output)
+    milliseconds = re.search(r"Finished in (\d+)ms", output)
+    if states is None or milliseconds is None:
+        sys.exit(f"TLC did not finish:\n{output}")
+    return int(milliseconds[1]) / 1000, processor, int(states[1])
 
 
 def main() -> None:
@@ -46,15 +41,19 @@ def main() -> None:
         sys.exit("TLA2TOOLS names no tla2tools.jar")
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        start_up, _ = by_tlc(jar, 1, folder)
-        tlc, states = by_tlc(jar, MANAGERS, folder)
+        search, processor, states = by_tlc(jar, folder)
         # The first run fills the cache of compiled code.
-        quorate, own_states = min(by_quorate(MANAGERS, folder) for _ in range(TURNS))
+        runs = [command(*MODEL, "-p", f"resource_managers={MANAGERS}", cache=folder) for _ in range(TURNS)]
+    own_states = runs[0].report["states"]["distinct"]
     if own_states != states:
         sys.exit(f"TLC counts {states:,} states, and Quorate {own_states:,}")
-    search = tlc - start_up
-    print("| states | TLC, without start-up | Quorate, with start-up | speedup, at least |\n|---:|---:|---:|---:|")
-    print(f"| {states:,} | {search:.1f} s | {quorate:.2f} s | {search // quorate:.0f} |")
+    rows = {
+        "the search": (search, min(run.search for run in runs)),
+        "the whole command, CPU time": (processor, min(run.processor for run in runs)),
+    }
+    print(f"| {states:,} states | TLC | Quorate | speedup |\n|---|---:|---:|---:|")
+    for title, (theirs, ours) in rows.items():
+        print(f"| {title} | {theirs:.1f} s | {ours:.2f} s | {theirs / ours:.0f} |")
 
 
 if __name__ == "__main__":
