@@ -24,6 +24,10 @@ class M(Model):
     def store(self, first, second):
         self.x = 3 * first + second
 
+    def pop(self):
+        self.x = 0
+        return 1
+
     def count(self, first, second):
         self.x = len(first) + second
 
@@ -66,8 +70,37 @@ def test_accepted_code_behaves_as_in_cpython(body, probe, folder):
         "self.store(self.log[0], self.queue[n].pop())",
         "self.store(self.x, 1 if self.x else self.log.pop())",
         "self.store(self.log.pop(), self.log.pop() + 1)",
+        "self.store(self.x, self.pop())",
     ],
 )
 def test_a_pop_that_cannot_come_first_is_refused(body, probe, folder):
-    with pytest.raises(LoadError, match="cannot be used in an expression"):
+    with pytest.raises(LoadError, match="changes the state"):
         compile_model(probe.load(MODEL.replace("BODY", body), folder)())
+
+
+@pytest.mark.parametrize(
+    ("declaration", "decorator", "later"),
+    [
+        ("V = Version(1)", "@action(p=P)", "self.V.new()"),
+        ("rows = table(Record(v=Bool()), count=1)", "@transaction(p=P)", "self.rows.count()"),
+    ],
+)
+def test_a_pop_is_refused_before_a_call_that_is_hoisted_too(declaration, decorator, later, probe, folder):
+    text = f"""
+from quorate import Version, table, transaction
+
+class M(Model):
+    P = Node(2)
+    {declaration}
+    log = Seq(Bool(), 1, init=(True,))
+    last = Bool(init=False)
+
+    def store(self, item, other):
+        self.last = item
+
+    {decorator}
+    def take(self, p):
+        self.store(self.log.pop(), {later})
+"""
+    with pytest.raises(LoadError, match="cannot be used in an expression"):
+        compile_model(probe.load(text, folder)())

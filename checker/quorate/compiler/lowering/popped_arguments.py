@@ -10,11 +10,13 @@ import ast
 import copy
 
 from quorate.compiler import ir
-from quorate.compiler.access_paths import path_of
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.state_writes import lower_target
+from quorate.compiler.lowering.versions import reads_new_version
 from quorate.compiler.speculation_safety import may_fail
+from quorate.language.types import SeqType
 
 PLAIN_READS = (ast.Name, ast.Attribute, ast.Subscript, ast.Constant, ast.Load)
 
@@ -22,6 +24,9 @@ PLAIN_READS = (ast.Name, ast.Attribute, ast.Subscript, ast.Constant, ast.Load)
 def split_popped_argument(ctx: LoweringContext, statement: ast.stmt) -> list[ast.stmt]:
     """Return the assignment of the popped item and the rest of the statement, or [] if that is not equivalent."""
     if ctx.pure or not isinstance(statement, ast.Expr) or not any(map(_is_pop, ast.walk(statement))):
+        return []
+    # Queries and new versions have already been moved before the statement, and so before the `pop`.
+    if ctx.model._has_database or reads_new_version(statement):
         return []
     rest = copy.deepcopy(statement)
     earlier: list[ast.expr] = []
@@ -34,7 +39,8 @@ def split_popped_argument(ctx: LoweringContext, statement: ast.stmt) -> list[ast
             return []
         earlier += arguments[:position]
         argument = arguments[position]
-        if _is_pop(argument) and all(_is_independent(ctx, operand, argument) for operand in earlier):
+        variable = _popped_variable(ctx, argument)
+        if variable is not None and all(_is_independent(ctx, operand, variable) for operand in earlier):
             [assignment], [item] = desugar.bind_temps([argument])
             _replace_argument(call, argument, item)
             return [assignment, rest]
@@ -46,26 +52,28 @@ def _is_pop(node: ast.AST) -> bool:
     return isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr == "pop"
 
 
-def _is_independent(ctx: LoweringContext, operand: ast.expr, pop: ast.expr) -> bool:
-    """Return True if evaluating `operand` after `pop` makes no difference."""
-    assert isinstance(pop, ast.Call)
-    variable = path_of(pop.func)[:2]
-    parts = list(ast.walk(operand))
-    if not variable or not all(isinstance(part, PLAIN_READS) for part in parts):
-        return False
-    # A `:=` in the receiver or the index of the `pop` could change the operand.
-    if any(isinstance(part, ast.NamedExpr) for part in ast.walk(pop)):
+def _popped_variable(ctx: LoweringContext, node: ast.expr) -> int | None:
+    """Return the state variable from which `node` pops an item, or None for anything else, such as a helper `pop`."""
+    # A `:=` in the receiver or the index could change an earlier operand.
+    if any(isinstance(part, ast.NamedExpr) for part in ast.walk(node)):
+        return None
+    match node:
+        case ast.Call(ast.Attribute(ast.Attribute() | ast.Subscript() as receiver, "pop")):
+            sequence = ctx.lower(receiver)
+            if isinstance(sequence, ir.Expr) and isinstance(sequence.type, SeqType):
+                return lower_target(ctx, receiver).variable
+    return None
+
+
+def _is_independent(ctx: LoweringContext, operand: ast.expr, variable: int) -> bool:
+    """Return True if an operand can neither fail nor read a state variable."""
+    if not all(isinstance(part, PLAIN_READS) for part in ast.walk(operand)):
         return False
     lowered = ctx.lower(operand)
     if not isinstance(lowered, ir.Expr):
         return True
-    popped = variable[1].removeprefix(".")
-    return not may_fail(lowered) and not _reads(ctx, lowered, popped)
-
-
-def _reads(ctx: LoweringContext, expression: ir.Expr, variable: str) -> bool:
-    reads = (node for node in walk_ir(expression) if isinstance(node, ir.Variable))
-    return any(ctx.shared.variables[node.index] == variable for node in reads)
+    reads = {node.index for node in walk_ir(lowered) if isinstance(node, ir.Variable)}
+    return variable not in reads and not may_fail(lowered)
 
 
 def _replace_argument(call: ast.Call, old: ast.expr, new: ast.expr) -> None:

@@ -20,6 +20,8 @@ SIMPLE_STATEMENTS = ast.Assign | ast.AnnAssign | ast.AugAssign | ast.Expr | ast.
 """The statements that may allocate a version."""
 LAZY_NODES = (ast.comprehension, ast.IfExp, ast.BoolOp, ast.Lambda)
 """Syntax nodes whose children may be evaluated zero or several times, so nothing is hoisted out of them."""
+NEW_VERSION = "<new version"
+"""The prefix of a hoisted version's name. It is not an identifier, so it cannot clash with user names."""
 
 
 def hoist_new_versions(ctx: LoweringContext, node: ast.stmt) -> tuple[list[ir.Statement], ast.stmt]:
@@ -31,14 +33,18 @@ def hoist_new_versions(ctx: LoweringContext, node: ast.stmt) -> tuple[list[ir.St
     return prelude, node
 
 
+def reads_new_version(node: ast.stmt) -> bool:
+    """Return True if `hoist_new_versions` has taken a `new()` call out of a statement."""
+    return any(isinstance(part, ast.Name) and part.id.startswith(NEW_VERSION) for part in ast.walk(node))
+
+
 def _replace_new_calls(ctx: LoweringContext, node: ast.AST, prelude: list[ir.Statement]) -> None:
     """Replace `new()` calls with temporaries in source order, appending the allocations to `prelude`."""
     for field, part in ast.iter_fields(node):
         parts = part if isinstance(part, list) else [part]
         for position, child in enumerate(parts):
             if (kind := _new_version_type(ctx, child)) is not None:
-                # Not an identifier, so it cannot clash with user names.
-                name = ast.copy_location(ast.Name(f"<new version {len(ctx.slot_types)}>", ast.Load()), child)
+                name = ast.copy_location(ast.Name(f"{NEW_VERSION} {len(ctx.slot_types)}>", ast.Load()), child)
                 prelude += _allocate_version(ctx, name.id, kind, child)
                 parts[position] = name
             elif isinstance(child, ast.AST) and not isinstance(child, LAZY_NODES):
