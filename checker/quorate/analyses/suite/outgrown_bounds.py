@@ -10,7 +10,7 @@ import math
 import re
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 from typing import TypeAlias
@@ -19,7 +19,7 @@ from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.hunt import format_check
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.scheduler import run_checks
-from quorate.data.errors import join_names
+from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.results import CheckResult
@@ -32,6 +32,8 @@ TOTAL_SECONDS = 300.0
 SECONDS_PER_SEARCH = 60.0
 MAX_RAISES = 3
 """How often the bounds of one check are raised in a row."""
+
+UNFINISHED = "the search for a larger value did not finish"
 
 Raises: TypeAlias = tuple[tuple[str, int], ...]
 """Bounds with their new values, in the order in which they were raised. A bound can occur several times."""
@@ -48,8 +50,8 @@ class _OutgrownCheck:
     solution: dict[str, int] | None = None
     side_effects: list[str] = field(default_factory=list)
     """What else changes with the solution, as clauses that follow "it then"."""
-    is_cut_short: bool = False
-    """True if a larger search was stopped before it had a result."""
+    obstacle: str | None = None
+    """Why a larger search failed, if not for lack of room."""
 
     def next_raises(self, helpful: set[str]) -> Raises:
         """Return the fewest raises, preferring the bounds that have helped other checks."""
@@ -94,16 +96,17 @@ class BoundAdviser:
         self.bugs: list[CheckOutcome] = []
         self._deadline = time.monotonic() + TOTAL_SECONDS
         self._helpful: set[str] = set()
-        self._expected_violations: set[tuple[str, str] | None] = set()
+        self._expected_violations: set[Hashable] = set()
 
     def advise(self, outcomes: Sequence[CheckOutcome]) -> tuple[CheckOutcome, ...]:
         """Return the outcomes, with the advice added to the problems of each outgrown search."""
         if any(outcome.is_unexpected_violation for outcome in outcomes):
             return tuple(outcomes)
-        self._expected_violations = {_violation(outcome) for outcome in outcomes if outcome.is_expected_violation}
         outgrown: list[_OutgrownCheck] = []
         with OptionalStep("the search for larger bounds failed", self.notes.append):
             outgrown += _outgrown_checks(outcomes)
+            expected = (outcome for outcome in outcomes if outgrown and outcome.is_expected_violation)
+            self._expected_violations = set(map(_violation, expected)) - {None}
             # A check that only one bound pruned shows which bound to try first in the others.
             outgrown.sort(key=lambda check: len(check.bounds))
             for _, group in groupby(outgrown, key=lambda check: len(check.bounds)):
@@ -131,26 +134,36 @@ class BoundAdviser:
                         self._record(check, raises, outcome)
 
     def _record(self, check: _OutgrownCheck, raises: Raises, outcome: CheckOutcome) -> None:
-        # A suite may keep a bound low because it knows of a violation beyond it.
-        if self.bugs or _violation(outcome) in self._expected_violations:
+        if self.bugs:
             return
-        if outcome.is_unexpected_violation:
+        values = _describe_values(dict(raises))
+        if _violation(outcome) in self._expected_violations:
+            # A suite may keep a bound low because it knows of a violation beyond it.
+            check.obstacle = f"with {values}, it has the violation that another check expects"
+        elif outcome.exit_code == Exit.MODEL_FAULT:
+            # The usual cause is a type whose size does not follow the bound.
+            check.obstacle = f"with {values}, the model has a runtime error"
+        elif outcome.is_unexpected_violation:
             search = replace(check.enlarged(raises), title="", limits=check.outcome.check.limits)
             self.bugs.append(replace(outcome, check=search, check_to_add=format_check(search)))
         elif not outcome.problems:
             check.solve(raises, outcome)
             self._helpful.update(dict(raises))
         elif not outcome.has_run or _has_reached_limit(outcome):
-            check.is_cut_short = True
+            check.obstacle = UNFINISHED
         elif len(raises) < MAX_RAISES:
             further = [(*raises, bound) for bound in _larger_bounds(outcome).items()]
             check.untried += [other for other in further if dict(other) not in check.tried]
 
 
-def _violation(outcome: CheckOutcome) -> tuple[str, str] | None:
-    """Return the model and the property of an outcome's counterexample."""
-    trace = outcome.counterexample
-    return None if trace is None else (outcome.check.spec, violation_name(trace))
+def _violation(outcome: CheckOutcome) -> Hashable:
+    """Identify the violation of an outcome, regardless of its bounds. Return None if it has no counterexample."""
+    check, trace = outcome.check, outcome.counterexample
+    if trace is None or not isinstance(check, SearchCheck):
+        return None
+    meta = check.load_instance()._meta
+    values = [meta.parameter_values[name] for name, param in meta.parameters().items() if not param.is_bound]
+    return check.spec, str(check.faults), *values, violation_name(trace)
 
 
 def _has_reached_limit(outcome: CheckOutcome) -> bool:
@@ -195,9 +208,13 @@ def _describe(check: _OutgrownCheck) -> str:
         raises = join_names([f"{name} to {value}" for name, value in check.solution.items()])
         side_effects = f"; it then {join_names(check.side_effects)}" if check.side_effects else ""
         return f"the check passes if you raise {raises}{side_effects}"
-    is_unfinished = check.is_cut_short or check.untried
-    finding = "the search for a larger value did not finish" if is_unfinished else "no larger value is known to pass"
-    return f"pruned by {join_names(check.bounds)}; {finding}"
+    if check.obstacle or check.untried:
+        return f"the search was pruned; {check.obstacle or UNFINISHED}"
+    return f"the search was pruned, and raising {join_names(check.bounds)} did not help"
+
+
+def _describe_values(bounds: Mapping[str, int]) -> str:
+    return ", ".join(f"{name} = {value}" for name, value in bounds.items())
 
 
 def _summarize(checks: Sequence[_OutgrownCheck]) -> Iterator[str]:
@@ -209,5 +226,5 @@ def _summarize(checks: Sequence[_OutgrownCheck]) -> Iterator[str]:
         else:
             labels[tuple(sorted(check.solution.items()))].append(f'"{check.outcome.check.label}"')
     for solution in sorted(labels):
-        settings = ", ".join(f"{name} = {value}" for name, value in solution)
+        settings = _describe_values(dict(solution))
         yield f"the edit needs a larger bound: set {settings} in {join_names(labels[solution])}"

@@ -77,7 +77,7 @@ def test_liveness_gets_room_up_to_the_maximum_of_the_bound(run):
 def test_no_value_is_suggested_unless_it_passed(run):
     result = run(entries=20)
     assert result.answer == "failed"
-    assert result.outcomes[0].problems[-1] == "pruned by max_retries and max_log; no larger value is known to pass"
+    assert result.outcomes[0].problems[-1] == "the search was pruned, and raising max_retries and max_log did not help"
 
 
 @pytest.mark.slow
@@ -116,6 +116,7 @@ class Counter(Model):
 """
 CHECK = '[[check]]\nname = "count"\nmodel = "m.py"\n'
 KNOWN = '[[check]]\nmodel = "m.py"\nparameters = { room = 2 }\nverdict = "violated"\nproperty = "small"\n'
+WITH_ROOM = "the search was pruned; with room = 2"
 RAISE = "the check passes if you raise room to 2"
 
 
@@ -132,10 +133,11 @@ RAISE = "the check passes if you raise room to 2"
             {"SMALL": "self.x < 2"},
             f'{RAISE}; it then departs from the rule "small"',
         ),
-        (CHECK + KNOWN, {"SMALL": "self.x < 2"}, "pruned by room; no larger value is known to pass"),
+        (CHECK + KNOWN, {"SMALL": "self.x < 2"}, f"{WITH_ROOM}, it has the violation that another check expects"),
+        (CHECK, {"Int(0, 9": "Int(0, 1"}, f"{WITH_ROOM}, the model has a runtime error"),
         (CHECK, {"ASSUMPTION": "fits = Assume(nodes, at_least=room)", "SMALL": "self.x < 2"}, None),
     ],
-    ids=["helper", "other parameter", "counts", "verdict", "departure", "known violation", "assumption"],
+    ids=["helper", "other parameter", "counts", "verdict", "departure", "known violation", "fixed type", "assumption"],
 )
 def test_advice_is_complete_and_reports_no_false_bug(suite, changes, advice, tmp_path):
     text = COUNTER
@@ -146,9 +148,17 @@ def test_advice_is_complete_and_reports_no_false_bug(suite, changes, advice, tmp
     (tmp_path / "quorate.toml").write_text(suite)
     result = run_suite(tmp_path, workers=1)
     assert result.answer == "failed"
-    assert [line for line in result.outcomes[0].problems if "room to" in line or "pruned by" in line] == (
+    assert [line for line in result.outcomes[0].problems if "room to" in line or "was pruned" in line] == (
         [advice] if advice else []
     )
+
+
+@pytest.mark.slow
+def test_a_violation_that_is_expected_only_with_other_parameters_is_a_bug(tmp_path):
+    text = COUNTER.replace("ASSUMPTION", "").replace("GUARD", "self.has_room()").replace("SMALL", "self.x < 2")
+    (tmp_path / "m.py").write_text(text)
+    (tmp_path / "quorate.toml").write_text(CHECK + KNOWN.replace("room = 2", "nodes = 2"))
+    assert run_suite(tmp_path, workers=1).answer == "broken"
 
 
 @pytest.mark.slow
