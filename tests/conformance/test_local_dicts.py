@@ -152,8 +152,6 @@ REFUSED = [
     ("d = {k: 1 for k in self.group}\nd[n] += 1", "Q310"),
     ("d = {k: self.term[k] for k in set(self.group)}\nself.log = list(d.values())", "Q111"),
     ("d = {self.term[k]: k for k in set(self.group)}\nself.vote[n] = d[0]", "Q111"),
-    ("d = {k: None for k in self.group}\nself.flag = d[n] is None", "Q308"),
-    ("d = {k: self.term for k in self.group}\nself.x = len(d[n])", "Q308"),
     ("d = {k: [1] for k in self.group}\nd[n].append(1)", "Q310"),
 ]
 

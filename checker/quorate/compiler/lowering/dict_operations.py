@@ -8,7 +8,7 @@ from typing import assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.lowering.coercion import BOOL, NOTHING
+from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.collections import element_type, length_of
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO, with_prelude
@@ -24,7 +24,7 @@ from quorate.compiler.lowering.local_dicts import (
 from quorate.compiler.lowering.scope import Binding, StaticValue
 from quorate.compiler.lowering.values import check_hashable, convert, hoist, lower_value, unify
 from quorate.language.transform.text_templates import parse_expr
-from quorate.language.types import IntType, MapType, OptionType, SeqType, VersionType
+from quorate.language.types import IntType, MapType, SeqType, VersionType
 
 TEMPLATE_BUILTINS = (any, enumerate, len, max, range, set, sorted)
 FIRST_OCCURRENCES = "[key for position, key in enumerate(keys) if keys.index(key) == position]"
@@ -39,10 +39,6 @@ def lower_dict_lookup(ctx: LoweringContext, node: ast.Subscript) -> ir.Expr:
         raise unsupported_use(ctx, mapping, node.value)
     key = _lower_key(ctx, mapping.contents, node.slice, setup)
     value = _value_at(ctx, mapping.contents, key, node)
-    if isinstance(value.type, MapType) or value.type == OptionType(NOTHING):
-        # Some uses of such a value follow from its type, and would skip the lookup and its error.
-        hint = f"iterate over {ast.unparse(node.value)}.items(), or test the key with `in`"
-        raise ctx.unsupported(node, "indexing a local dict whose values are maps or only None", hint, "Q308")
     if not mapping.is_counter:
         site = ctx.new_site("key", node)
         key_error = ir.Index(value.type, ir.Display(SeqType(value.type, 1), (), site), ZERO, site)
