@@ -96,6 +96,8 @@ OTHERS = [
     "self.flag = Level(Level(self.x % 2 * 3)) is Level.LOW",
     "[(k, m)] = Counter(self.log).most_common(1)\nself.x = k + m",
     "self.x = self.largest(Counter(self.log))",
+    "self.flag = any(3 // k == 3 for k in Counter(self.log))",
+    "self.flag = all(self.term[k] > m for k, m in Counter(self.vote.values()).items())",
     "self.flag = self.Phase(self.log[0] % 2 + 1) is self.Phase.BUSY",
     "value = self.values()\nself.x = value",
     "self.log = list(Counter(self.log))",
