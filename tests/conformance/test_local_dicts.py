@@ -118,6 +118,7 @@ OTHERS = [
     "d = {k: self.term[k] for k in self.group}\nself.log = [min(3, i + d[k]) for i, k in enumerate(d)]",
     "d = {k: self.term[k] for k in self.group}\nself.vote[n] = max(d, key=d.get, default=None)",
     "d = {k: 1 for k in self.group}\nself.x = d.get(n, self.log[0])",
+    "d = {k: (k, self.term[k]) for k in self.group}\nself.vote[n], self.x = d[n]",
     "d = {k: 1 for k in self.group}\nself.flag = self.log[0] in d.values()",
     "d = {k: m for k, m in Counter(self.log).items() if m < 2}\nkeys = d.keys()\nself.log = [*keys]",
     "d = {k: 1 for k in self.N if k != n}\nself.flag = self.group.issubset(d)",
