@@ -78,6 +78,12 @@ def test_error_span_is_in_the_process_method(errors, body):
     assert diagnostics[0].hint
 
 
+def test_a_name_that_a_filter_binds_is_not_read_across_a_yield(errors):
+    text = '    @process(i=W)\n    def work(self, i):\n        yield "a"\n'
+    text += "        self.x = max(size for w in self.W if (size := len(self.todo[w])) < 2)\n"
+    assert errors(MODEL + text) == ()
+
+
 def test_overriding_a_single_process_step_is_refused(errors):
     """The rest of the process would silently keep its inherited behavior."""
     text = '    @process(i=W)\n    def work(self, i):\n        yield "a"\n\n\n'
