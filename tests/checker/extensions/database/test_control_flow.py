@@ -8,6 +8,8 @@ from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
 HEAD = """\
+from collections import Counter
+
 from quorate import Bool, DatabaseError, DoesNotExist, Int, IntegrityError, Model, Node, Postgres, Record
 from quorate import autocommit, table
 
@@ -69,6 +71,8 @@ def test_outer_handler_catches_an_error_raised_in_a_handler(tmp_path, inner, out
         "a = self.jobs.count()\nself.jobs.delete()\na, self.done = self.jobs.count(), a",
         "try:\n    try:\n        self.jobs.get()\n    except Exception:\n        raise\nexcept DoesNotExist:\n    pass",
         "self.done, n = 1, self.jobs.count()",
+        "a = self.jobs.count()\nself.jobs.delete()\nself.done = a\nif a := 1:\n    self.done = a",
+        "a = self.jobs.count()\nself.jobs.delete()\nself.done = a + sum(a for i in range(2) if (a := i))",
         "a = 0\ntry:\n    a, job = 1, self.jobs.get(taken=True)\nexcept DoesNotExist:\n    self.done = a",
     ],
 )
@@ -76,3 +80,12 @@ def test_construct_that_would_change_meaning_is_rejected(tmp_path, body):
     with pytest.raises(LoadError) as refused:
         load(tmp_path, body)
     assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q706"]
+
+
+def test_hint_for_a_counter_that_a_later_step_uses_works(tmp_path):
+    with pytest.raises(LoadError) as refused:
+        load(tmp_path, "c = Counter([1, 1])\nself.jobs.delete()\nself.done = c[1]")
+    keep_count = "count: Int(0, 9) = c[key]"
+    assert keep_count in refused.value.diagnostics[0].hint
+    body = f"c = Counter([1, 1])\nkey = 1\n{keep_count}\nself.jobs.delete()\nself.done = count"
+    assert final_state(tmp_path, body).done == 2

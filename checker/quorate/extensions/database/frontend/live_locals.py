@@ -128,6 +128,8 @@ class TransactionMethod:
         kind = self.inferrer.join([stmt.value for stmt in assignments])
         if kind is None:
             hint = f"write {name}: Int(0, 9) = ..., or another type that fits"
+            if any(_is_counter_call(stmt.value) for stmt in assignments):
+                hint = f"a Counter cannot outlive a step: keep a count instead, as in count: Int(0, 9) = {name}[key]"
             msg = f"cannot infer the type of {name}, which a later step uses"
             raise self.parser.error("Q706", msg, assignments[0], hint)
         self.locals[name] = LiveLocal("value", type=kind)
@@ -179,6 +181,13 @@ class _LocalRewriter(ast.NodeTransformer):
         entry.ctx = node.ctx
         return entry
 
+    def visit_NamedExpr(self, node: ast.NamedExpr) -> Any:
+        name = node.target.id
+        if name in self.method.locals:
+            message = f"':=' cannot assign {name}, which keeps its value between steps"
+            raise self.method.parser.error("Q706", message, node, "use a new name, or an assignment statement")
+        return self.generic_visit(node)
+
     def visit_Compare(self, node: ast.Compare) -> Any:
         if any(isinstance(operator, ast.Lt | ast.LtE | ast.Gt | ast.GtE) for operator in node.ops):
             for table, name in filter(None, map(self._as_column, [node.left, *node.comparators])):
@@ -204,6 +213,10 @@ class _LocalRewriter(ast.NodeTransformer):
         if node.value is None:
             return ast.copy_location(ast.Pass(), node)
         return self.visit(ast.copy_location(ast.Assign([node.target], node.value), node))
+
+
+def _is_counter_call(node: ast.expr) -> bool:
+    return isinstance(node, ast.Call) and ast.unparse(node.func) in ("Counter", "collections.Counter")
 
 
 def _assigns_to(node: ast.Assign, name: str) -> bool:
