@@ -11,7 +11,7 @@ HEAD = """\
 from collections import Counter
 
 from quorate import Bool, DatabaseError, DoesNotExist, Int, IntegrityError, Model, Node, Postgres, Record
-from quorate import autocommit, table
+from quorate import Set, autocommit, table
 
 
 class Shop(Model):
@@ -71,6 +71,8 @@ def test_outer_handler_catches_an_error_raised_in_a_handler(tmp_path, inner, out
         "a = self.jobs.count()\nself.jobs.delete()\na, self.done = self.jobs.count(), a",
         "try:\n    try:\n        self.jobs.get()\n    except Exception:\n        raise\nexcept DoesNotExist:\n    pass",
         "self.done, n = 1, self.jobs.count()",
+        "a = set()\nb: Set(Worker) = a\na |= {w}\nself.jobs.delete()\nself.done = len(b)",
+        "a: Set(Worker) = set()\nb: Set(Worker) = a\nself.jobs.delete()\na.add(w)\nself.done = len(b)",
         "a = self.jobs.count()\nself.jobs.delete()\nself.done = a\nif a := 1:\n    self.done = a",
         "a = self.jobs.count()\nself.jobs.delete()\nself.done = a + sum(a for i in range(2) if (a := i))",
         "a = 0\ntry:\n    a, job = 1, self.jobs.get(taken=True)\nexcept DoesNotExist:\n    self.done = a",
@@ -80,6 +82,14 @@ def test_construct_that_would_change_meaning_is_rejected(tmp_path, body):
     with pytest.raises(LoadError) as refused:
         load(tmp_path, body)
     assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q706"]
+
+
+@pytest.mark.parametrize(
+    ("steps", "expected"), [("b: Set(Worker) = set(a)\na.add(w)", 0), ("a.add(w)\nb: Set(Worker) = a", 1)]
+)
+def test_a_copy_and_an_alias_that_no_longer_changes_are_accepted(tmp_path, steps, expected):
+    body = f"a: Set(Worker) = set()\n{steps}\nself.jobs.delete()\nself.done = len(b)"
+    assert final_state(tmp_path, body).done == expected
 
 
 def test_hint_for_a_counter_that_a_later_step_uses_works(tmp_path):

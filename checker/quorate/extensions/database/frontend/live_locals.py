@@ -12,11 +12,14 @@ from quorate.extensions.database.clients import DatabaseClients
 from quorate.extensions.database.declarations import Database, DatabaseTable, Transaction
 from quorate.extensions.database.foreign_keys import ForeignKeys
 from quorate.extensions.database.frontend.helper_inlining import QueryHelperInliner, bound_names
+from quorate.extensions.database.frontend.local_aliases import find_changed_alias
 from quorate.extensions.database.frontend.local_type_inference import LocalTypeInferrer
 from quorate.extensions.database.frontend.method_scope import MethodScope
 from quorate.extensions.database.frontend.normalize import QueryNormalizer
 from quorate.extensions.database.frontend.query_parser import QueryParser
 from quorate.extensions.database.queries import LiveLocal
+from quorate.language.collections import Seq, Set
+from quorate.language.declarations import Declaration
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform import substitution
 from quorate.language.transform.templates import Template, TemplateScope
@@ -113,6 +116,7 @@ class TransactionMethod:
         if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Name):
             kind = self.inferrer.eval_annotation(node.annotation)
             if kind is not None and node.target.id not in self.locals:
+                self._reject_changed_alias(node.target.id, kind)
                 self.locals[node.target.id] = LiveLocal("value", type=kind)
                 raise LocalPromoted
 
@@ -132,8 +136,15 @@ class TransactionMethod:
                 hint = f"a Counter cannot outlive a step: keep a count instead, as in count: Int(0, 9) = {name}[key]"
             msg = f"cannot infer the type of {name}, which a later step uses"
             raise self.parser.error("Q706", msg, assignments[0], hint)
+        self._reject_changed_alias(name, kind)
         self.locals[name] = LiveLocal("value", type=kind)
         raise LocalPromoted
+
+    def _reject_changed_alias(self, name: str, kind: Declaration) -> None:
+        if isinstance(kind, Set | Seq) and (source := find_changed_alias(self.tree, name)) is not None:
+            message = f"this gives {source.id} a second name, and the collection is then changed in place"
+            hint = f"for a copy, write {'set' if isinstance(kind, Set) else 'list'}({source.id}); or use a single name"
+            raise self.parser.error("Q706", message, source, hint)
 
     def lower_locals(self, node: Any) -> Any:
         """Return a copy of the user's code in which live locals are replaced by their state variables."""
