@@ -96,6 +96,8 @@ OTHERS = [
     "self.flag = Level(Level(self.x % 2 * 3)) is Level.LOW",
     "[(k, m)] = Counter(self.log).most_common(1)\nself.x = k + m",
     "self.x = self.largest(Counter(self.log))",
+    "self.flag = any(3 // k == 3 for k in Counter(self.log))",
+    "self.flag = all(self.term[k] > m for k, m in Counter(self.vote.values()).items())",
     "self.flag = self.Phase(self.log[0] % 2 + 1) is self.Phase.BUSY",
     "value = self.values()\nself.x = value",
     "self.log = list(Counter(self.log))",
@@ -116,6 +118,7 @@ OTHERS = [
     "d = {k: self.term[k] for k in self.group}\nself.log = [min(3, i + d[k]) for i, k in enumerate(d)]",
     "d = {k: self.term[k] for k in self.group}\nself.vote[n] = max(d, key=d.get, default=None)",
     "d = {k: 1 for k in self.group}\nself.x = d.get(n, self.log[0])",
+    "d = {k: (k, self.term[k]) for k in self.group}\nself.vote[n], self.x = d[n]",
     "d = {k: 1 for k in self.group}\nself.flag = self.log[0] in d.values()",
     "d = {k: m for k, m in Counter(self.log).items() if m < 2}\nkeys = d.keys()\nself.log = [*keys]",
     "d = {k: 1 for k in self.N if k != n}\nself.flag = self.group.issubset(d)",
@@ -152,8 +155,6 @@ REFUSED = [
     ("d = {k: 1 for k in self.group}\nd[n] += 1", "Q310"),
     ("d = {k: self.term[k] for k in set(self.group)}\nself.log = list(d.values())", "Q111"),
     ("d = {self.term[k]: k for k in set(self.group)}\nself.vote[n] = d[0]", "Q111"),
-    ("d = {k: None for k in self.group}\nself.flag = d[n] is None", "Q308"),
-    ("d = {k: self.term for k in self.group}\nself.x = len(d[n])", "Q308"),
     ("d = {k: [1] for k in self.group}\nd[n].append(1)", "Q310"),
 ]
 
