@@ -249,3 +249,33 @@ def test_a_loop_may_read_the_message_types_that_it_does_not_send():
     for model in (AnswersTheFirst, AnswersIfQuiet, AnswersUnlessAnother):
         [refusal] = attempt(model).unsupported
         assert "read or write the same locations" in refusal.message
+
+
+class NewestReport(Model):
+    nodes = Param(2, minimum=1)
+    N = Node(nodes)
+    Term = Int(0, 2)
+    Ping = Message(src=N)
+    Tick = Message(term=Term)
+    Report = Message(term=Term, src=N)
+    network = Network(Ping, Tick, Report)
+    newest = Int(0, 2, init=0)
+
+    @action(n=N, term=Term)
+    def report(self, n, term):
+        self.network.send(self.Report(term=term, src=n))
+
+    @action
+    def collect(self):
+        reports = [m for m in self.network if isinstance(m, self.Report)]
+        if reports:
+            self.newest = max(reports, key=lambda m: m.term).term
+
+    @invariant
+    def newest_was_reported(self):
+        return self.newest == 0 or any(m.term == self.newest for m in self.network.of(self.Report))
+
+
+@pytest.mark.slow
+def test_an_extremum_may_range_over_message_types_with_different_fields():
+    assert proved(NewestReport) == {"newest_was_reported"}

@@ -109,6 +109,8 @@ class AxiomStore:
         so two terms share a function only if both their conditions and their rules are equal.
         """
         free, canonical = _canonical_claim(value, condition)
+        # A condition that does not mention the variable does not determine its sort.
+        rule = f"{rule} of {value.sort()}"
         key = canonical.get_id(), rule
         if key not in self._choice_functions:
             digest = hashlib.sha256(f"{rule} {canonical.sexpr()}".encode()).hexdigest()
