@@ -64,9 +64,14 @@ def require_order_independence(node: ir.For, outer_locals: Mapping[int, Any]) ->
     body = list(walk_ir(node.body))
     labels = {node.label, *(child.label for child in body if isinstance(child, ir.Block | ir.For))}
     if any(isinstance(child, ir.Leave) and child.label not in labels for child in body):
-        raise CannotEncode("unsupported `for` loop that may exit early")
+        raise CannotEncode(
+            "unsupported `next` or `for` loop that may exit early; write any(...), all(...) or min(..., default=None)"
+        )
     if any(isinstance(child, ir.Assign) and child.slot in outer_locals for child in body):
-        raise CannotEncode("unsupported `for` loop in which one iteration depends on another")
+        raise CannotEncode(
+            "unsupported `for` loop in which one iteration depends on another; "
+            "compute the local with sum(...), max(...) or a set comprehension, or give each loop its own locals"
+        )
 
 
 def state_reads(root: Any) -> Iterator[tuple[int, list[ir.Expr]]]:

@@ -14,7 +14,8 @@ from quorate.smt.values import CannotEncode
 
 UNORDERED_LIST_ERROR = (
     "a list comprehension with a filter, with several loops or over an unordered collection supports only iteration, "
-    "`len`, `in`, `count`, `min`, `max` and the index 0; use a set comprehension"
+    "`len`, `in`, `count`, `min`, `max` and the index 0; use a set comprehension, "
+    "or two loops with `a != b` instead of `combinations`"
 )
 ElementShape = tuple[list[Any], BoolTerm, Value, IntTerm]
 """Elements of one shape: their bound variables, guard, value and multiplicity."""
