@@ -1,4 +1,4 @@
-"""A generator of random models that also use iterators, `sorted`, `next`, mixed tuples and set methods.
+"""A generator of random models that also use iterators, `sorted`, `next`, mixed tuples, set methods and Counters.
 
 It extends `programs.Writer`, whose seeded models other tests rely on.
 """
@@ -76,3 +76,24 @@ class BuiltinWriter(Writer):
                 f"{pad}{place} = dict.fromkeys({self.domain_text(kind.key_type)}, {self.value(kind.value_type, 1)})"
             ]
         return super().update(pad)
+
+
+class CounterWriter(Writer):
+    """A writer whose integers often come from a Counter."""
+
+    def model(self):
+        return f"from collections import Counter\n{super().model()}"
+
+    def integral(self, depth):
+        if depth <= 0 or self.chance(50):
+            return super().integral(depth)
+        items = [self.integral(0) for _ in range(self.number(1, 4))]
+        counter = f"Counter([{', '.join(items)}])"
+        uses = [
+            f"{counter}.total()",
+            f"{counter}.most_common(1)[0][{self.number(0, 1)}]",
+            f"{counter}[{self.integral(0)}]",
+            f"max({counter}.values())",
+            f"len({counter})",
+        ]
+        return self.pick(uses)

@@ -244,8 +244,9 @@ def test_alias_follows_the_parameters_of_each_instance(probe, folder):
     "seed",
     [pytest.param(seed, marks=pytest.mark.slow if seed < 2 else pytest.mark.full) for seed in range(scaled(100))],
 )
-def test_kernel_matches_python_on_random_models(seed, programs, module, probe, folder):
-    text = module("builtin_programs").BuiltinWriter(random.Random(seed)).model()
+@pytest.mark.parametrize("writer", ["BuiltinWriter", "CounterWriter"])
+def test_kernel_matches_python_on_random_models(writer, seed, programs, module, probe, folder):
+    text = getattr(module("builtin_programs"), writer)(random.Random(seed)).model()
     try:
         kernel = probe.Probe(probe.load(text, folder)())
     except LoadError as refused:

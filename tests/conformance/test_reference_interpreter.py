@@ -281,7 +281,8 @@ def test_random_models_cover_the_whole_language(probe, programs, module, folder)
     assert {"issubset", "pop", "items", "send"} <= methods
     missing = {*methods, *BODIES.split(), *LANGUAGE}
     operators = {*OPERATORS, *COLLECTION_OPERATORS}
-    writers = (programs.Writer, module("builtin_programs").BuiltinWriter)
+    builtins = module("builtin_programs")
+    writers = (programs.Writer, builtins.BuiltinWriter, builtins.CounterWriter)
     for seed, writer in itertools.product(range(300), writers):
         text = writer(random.Random(seed)).model()
         for node in ast.walk(ast.parse(text)):
