@@ -81,7 +81,7 @@ class _OutgrownCheck:
         if check.verdict not in (None, larger.verdict):
             self.side_effects.append(f'needs verdict = "{larger.verdict}"')
         if check.expected_counts:
-            self.side_effects.append(f"needs {join_names(list(check.expected_counts))} updated")
+            self.side_effects.append(f"needs new expected counts ({', '.join(check.expected_counts)})")
         self.side_effects += [f'departs from the rule "{departure.rule}"' for departure in larger.departures]
 
 

@@ -126,7 +126,7 @@ RAISE = "the check passes if you raise room to 2"
     [
         (CHECK, {"GUARD": "self.has_room()"}, RAISE),
         (CHECK, {"SMALL": "self.nodes == 1"}, RAISE),
-        (CHECK + "distinct = 2", {}, f"{RAISE}; it then needs distinct updated"),
+        (CHECK + "distinct = 2", {}, f"{RAISE}; it then needs new expected counts (distinct)"),
         (CHECK + 'verdict = "holds within bounds"', {}, f'{RAISE}; it then needs verdict = "holds"'),
         (
             f'design_choices = ["small"]\n{CHECK}',
