@@ -463,7 +463,9 @@ def fit_to_type(kind: Type, value: IntTerm) -> IntTerm:
 
 @functools.lru_cache(maxsize=64)
 def all_values(kind: Type) -> tuple[Value, ...]:
-    """Return every value of a type, encoded and in rank order. Raises CannotEncode above `MAX_ELEMENTS` values."""
+    """Return every value of a type, encoded and in rank order. Raise CannotEncode if they cannot be listed."""
+    if not kind.is_enumerable:
+        raise CannotEncode(f"the values of {kind.describe()} cannot be listed")
     if kind.cardinality > MAX_ELEMENTS:
         raise CannotEncode(f"{kind.describe()} has too many values to enumerate")
     return tuple(map(encoder_for(kind).encode, kind.values()))

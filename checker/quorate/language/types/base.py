@@ -12,6 +12,7 @@ import functools
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Self
 
+from quorate.data.errors import LoadError
 from quorate.data.nouns import with_article
 
 
@@ -80,6 +81,11 @@ class Type:
         return ()
 
     @property
+    def is_enumerable(self) -> bool:
+        """True if the values can be ranked and listed. Those of a bag, or of a set with a capacity, cannot."""
+        return self.has_order and all(part.is_enumerable for part in self.parts)
+
+    @property
     def is_parametric(self) -> bool:
         """True if the type belongs to a parameterized proof, and its set of values is not known to the compiler."""
         return self.has_unenforced_capacity or any(part.is_parametric for part in self.parts)
@@ -111,7 +117,10 @@ class Type:
         raise NotImplementedError
 
     def values(self) -> Iterator[Any]:
-        """Iterate over all values in rank order."""
+        """Iterate over all values in rank order. Raise LoadError if they have no order."""
+        if not self.is_enumerable:
+            hint = "use a Set without capacity=, or a Seq, in its place"
+            raise LoadError(f"the values of {self.describe()} cannot be listed", hint=hint)
         return (self.unrank(rank) for rank in range(self.cardinality))
 
     def rank(self, value: Any) -> int:

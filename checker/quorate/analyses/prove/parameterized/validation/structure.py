@@ -70,7 +70,7 @@ class FiniteStructure(FormulaEvaluator):
         self.tables, self.guesses, self.memo, self._collections = {}, {}, {}, {}
         for sort, kind in list(self.world.opaque_types.items()):
             concrete = self._types.get(sort)
-            if concrete is not None and _is_enumerable(concrete) and concrete.cardinality <= MAX_ENUMERATED_VALUES:
+            if concrete is not None and concrete.is_enumerable and concrete.cardinality <= MAX_ENUMERATED_VALUES:
                 for native in concrete.values():
                     self.add_collection(kind, native)
 
@@ -271,7 +271,3 @@ def _boundary_sets(size: int) -> list[frozenset[int]]:
     """Return sets of `size` nodes that are nearly all nodes or about half of them, taken from either end."""
     lengths = (size, size - 1, size - 2, size // 2 + 1, size // 2)
     return [frozenset(nodes) for length in lengths for nodes in (range(length), range(size - length, size))]
-
-
-def _is_enumerable(kind: Type) -> bool:
-    return kind.has_order and all(map(_is_enumerable, kind.parts))
