@@ -36,8 +36,11 @@ FREE_SECONDS = 0.2
 """The time that the analysis starts with."""
 ADVANCE_SHARE = 0.1
 """The time that the analysis may borrow per second that the search is forecast to need."""
-MAX_ADVANCE_SECONDS = 3.0
-"""The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved."""
+MAX_ADVANCE_SECONDS = 5.0
+"""The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved.
+
+A candidate that needs more is interrupted, and waits until the search has earned twice as much.
+"""
 MIN_TURN_SECONDS = 0.5
 """The shortest turn in which the analysis can make progress."""
 RESTART_SECONDS = 2.0

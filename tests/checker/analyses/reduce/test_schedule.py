@@ -73,7 +73,7 @@ def test_a_fruitless_analysis_costs_a_fraction_of_the_search(bits, monkeypatch):
 def test_an_early_violation_loses_at_most_the_advance(depth, monkeypatch):
     simulation = Simulation(monkeypatch)
     simulation.run(hypercube(40)[:depth])
-    assert simulation.analysis_seconds <= 0.15 * simulation.search_seconds + 3.21
+    assert simulation.analysis_seconds <= 0.15 * simulation.search_seconds + 5.21
 
 
 def test_only_a_long_search_restarts_and_does_so_early(monkeypatch):
@@ -104,6 +104,17 @@ def test_an_interrupted_analysis_resumes_and_proves_the_same_places():
     assert not analysis.is_finished
     analysis.advance(Deadline())
     assert [rule.place for rule in analysis.rules] == [rule.place for rule in sweep_dead_cells(system, initial).rules]
+
+
+@pytest.mark.full
+def test_the_advance_covers_the_rules_of_a_large_paxos(monkeypatch):
+    """Regression: the first turn was too short, and the search stored 15 million states before the second."""
+    searches = []
+    attach = SweepSchedule.attach
+    monkeypatch.setattr(SweepSchedule, "attach", lambda self, search: (searches.append(search), attach(self, search)))
+    result = check(find_model("paxos")(acceptors=7, ballots=3), properties=["agreement"], reduce=True)
+    assert len(result.reductions[0].dead_cells) == 2
+    assert max(search.stats.expanded for search in searches) < 1_000_000
 
 
 @pytest.mark.slow
