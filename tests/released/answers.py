@@ -18,8 +18,8 @@ from typing import Any
 
 WORDS = {
     "compile", "doc", "event", "explanation", "explore", "files", "finding", "hint", "in_code", "liveness", "load",
-    "memory_bytes", "message", "not_said", "place", "reason", "reasons", "reproduce", "says", "seconds", "text",
-    "total", "tried", "warnings",
+    "memory_bytes", "message", "not_said", "place", "reason", "reasons", "reproduce", "says", "seconds", "subject",
+    "summary", "text", "total", "tried", "warnings",
 }  # fmt: skip
 """JSON keys whose values may change: human-readable text and machine-dependent measurements."""
 

@@ -24,7 +24,7 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 
 
 def test_known_releases_are_recorded():
-    assert {release.name for release in RELEASES} >= {"8754821", "b837b05", "86bd0b6", "78f4786d"}
+    assert {release.name for release in RELEASES} >= {"8754821", "b837b05", "86bd0b6", "78f4786d", "1.1.0", "1.2.0"}
 
 
 def test_additions_are_compatible_and_removals_are_not():

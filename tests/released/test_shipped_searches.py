@@ -26,6 +26,7 @@ from quorate.language.generated_steps import with_lock_cycle_check
 HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
 RELEASES = sorted(path.parent.name for path in HERE.glob(f"*/{RECORDER['ARCHIVE']}"))
+BEFORE_RAFT_FULL = ("b837b05", "86bd0b6", "78f4786d")
 
 TRANSACTIONS = "corrected the transaction rules"
 TIMERS = "corrected the timers of crashed nodes"
@@ -133,10 +134,10 @@ def test_stored_paxos_search_opens(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path, "paxos"), prepare) == {}
 
 
-# The searches of 1.1.0 include the variants of `raft-full`, which take minutes to compile.
+# From 1.1.0 on, the searches include the variants of `raft-full`, which take minutes to compile.
 @pytest.mark.parametrize(
     "release",
-    [pytest.param(name, marks=pytest.mark.full if name == "1.1.0" else pytest.mark.slow) for name in RELEASES],
+    [pytest.param(name, marks=pytest.mark.slow if name in BEFORE_RAFT_FULL else pytest.mark.full) for name in RELEASES],
 )
 def test_stored_searches_of_all_shipped_models_open(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path), prepare) == {}
