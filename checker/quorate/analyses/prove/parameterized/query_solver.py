@@ -55,6 +55,8 @@ NO_FAILURE_BUDGET = 0.03
 MANY_HYPOTHESES = 20
 """With more hypotheses, z3 exhausts that budget on the irrelevant ones."""
 MAX_SPARE_TRIES = 12
+EXTRA_HYPOTHESIS_BUDGET = 0.05
+"""The fraction of the resource limit for a last try with the selected hypotheses and one more."""
 GROUP_SIZES = (4, 8, 16)
 """The numbers of most relevant hypotheses to try together if no single one rules out a failure."""
 RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
@@ -299,6 +301,13 @@ class ParameterizedSolver:
             for use_selected, share, options in RETRY_STRATEGIES:
                 subset = {number: assumed[number] for number in selected} if use_selected else assumed
                 retry = self._refute(claims, subset, query, start, share=budget * share, options=options)
+                if retry.status == "yes":
+                    return retry
+            # Small concrete sizes can hide the need for a hypothesis: any two logs of one entry match.
+            unselected = [number for number in assumed if number not in selected] if budget == 1.0 else []
+            for extra in unselected[:MAX_SPARE_TRIES]:
+                subset = {number: assumed[number] for number in (*selected, extra)}
+                retry = self._refute(claims, subset, query, start, share=EXTRA_HYPOTHESIS_BUDGET)
                 if retry.status == "yes":
                     return retry
         return dataclasses.replace(answer, seconds=time.perf_counter() - start)
