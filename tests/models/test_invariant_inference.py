@@ -3,12 +3,11 @@
 The DuoAI benchmarks and their timings are in `benchmarks/duoai/`; other protocols are in `benchmarks/textbook/`.
 """
 
-import pytest
+import json
+import subprocess
+import sys
 
-import quorate
-from quorate.analyses.prove.defaults import free_parameters
-from quorate.data.verdict import Proved
-from quorate.language.loading.finder import find_model
+import pytest
 
 # The maximum number of inferred lemmas in each proof.
 FACTS = {
@@ -30,14 +29,26 @@ CASES = [
     pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in (*FACTS, *TEXTBOOK, *SHIPPED)
 ]
 
+# Earlier proofs in a process change z3's search, and with it the lemmas. Like the command, each proof gets its own.
+INFER = """
+import json, sys
+import quorate
+from quorate.analyses.prove.defaults import free_parameters
+from quorate.language.loading.finder import find_model
+
+model = find_model(sys.argv[1])()
+free = free_parameters(model, ())
+result = quorate.prove(model, lemmas=[], for_any=free, lemma_time=120)
+print(json.dumps([free, result.verdict.name, result.unbounded, result.tried, len(result.found)]))
+"""
+
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.sampled
 def test_inferred_lemmas_prove_protocol_for_all_sizes(name, repository):
-    model = find_model(str(next(repository.glob(f"benchmarks/*/{name}.py"), name)))()
-    free = free_parameters(model, ())
-    result = quorate.prove(model, lemmas=[], for_any=free, lemma_time=120)
-    assert isinstance(result.verdict, Proved)
-    assert (result.unbounded, result.tried) == (free, ())
-    assert 0 < len(result.found) <= FACTS.get(name, 20)
+    model = str(next(repository.glob(f"benchmarks/*/{name}.py"), name))
+    output = subprocess.check_output([sys.executable, "-c", INFER, model], text=True)
+    free, verdict, unbounded, tried, lemma_count = json.loads(output)
+    assert (verdict, unbounded, tried) == ("proved", free, [])
+    assert 0 < lemma_count <= FACTS.get(name, 20)
