@@ -39,7 +39,7 @@ ADVANCE_SHARE = 0.1
 MAX_ADVANCE_SECONDS = 5.0
 """The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved.
 
-A candidate that needs more is interrupted, and waits until the search has earned twice as much.
+A candidate rule that needs more time is interrupted. It is tried again once twice the lost time is available.
 """
 MIN_TURN_SECONDS = 0.5
 """The shortest turn in which the analysis can make progress."""

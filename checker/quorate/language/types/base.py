@@ -82,7 +82,7 @@ class Type:
 
     @property
     def is_enumerable(self) -> bool:
-        """True if the values can be ranked and listed. Those of a bag, or of a set with a capacity, cannot."""
+        """True if the values can be ranked and listed. False for a bag, and for a set with a capacity."""
         return self.has_order and all(part.is_enumerable for part in self.parts)
 
     @property

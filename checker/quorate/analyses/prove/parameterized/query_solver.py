@@ -55,6 +55,7 @@ NO_FAILURE_BUDGET = 0.03
 MANY_HYPOTHESES = 20
 """With more hypotheses, z3 exhausts that budget on the irrelevant ones."""
 MAX_SPARE_TRIES = 12
+"""The maximum number of hypotheses that are added to a failed query, one at a time."""
 EXTRA_HYPOTHESIS_BUDGET = 0.05
 """The fraction of the resource limit for a last try with the selected hypotheses and one more."""
 GROUP_SIZES = (4, 8, 16)
@@ -303,7 +304,7 @@ class ParameterizedSolver:
                 retry = self._refute(claims, subset, query, start, share=budget * share, options=options)
                 if retry.status == "yes":
                     return retry
-            # Small concrete sizes can hide the need for a hypothesis: any two logs of one entry match.
+            # The selection comes from a small instance, whose proof may need fewer hypotheses than the general one.
             unselected = [number for number in assumed if number not in selected] if budget == 1.0 else []
             for extra in unselected[:MAX_SPARE_TRIES]:
                 subset = {number: assumed[number] for number in (*selected, extra)}
