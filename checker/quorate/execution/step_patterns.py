@@ -66,6 +66,6 @@ def resolve_value(kind: Type, raw: Any) -> Data:
         return coerce_value(kind, raw)
     except CoercionError as error:
         hint = "write the value as traces print it, or omit it"
-        if kind.cardinality <= MAX_LISTED_VALUES:
+        if kind.is_enumerable and kind.cardinality <= MAX_LISTED_VALUES:
             hint = f"use one of {', '.join(map(show_value, kind.values()))}, or omit it"
         raise ParameterError(str(error), hint=hint) from None

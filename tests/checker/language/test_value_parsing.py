@@ -7,13 +7,16 @@ from enum import Enum
 import pytest
 
 from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, Record, Seq, Set, action
+from quorate.data.errors import ParameterError
 from quorate.data.lenient_parsing import match_name, normalize_name, parse_bool, parse_int
 from quorate.data.trace_values import to_python
 from quorate.execution.explain_step import why
 from quorate.execution.expression_values import show_value as shown
 from quorate.execution.partial_state_match import partially_matches
+from quorate.execution.step_patterns import resolve_value
 from quorate.language.parsing.steps import parse_printed_steps
 from quorate.language.parsing.values import CoercionError, coerce_value
+from quorate.language.types.sets import SetType
 from quorate_reports.text.values import format_value
 
 
@@ -64,18 +67,24 @@ def spellings(kind, value):
         yield from (value, value.value, str(value), repr(value.value))
 
 
+def some_values(kind):
+    """Return distinct values of a type. Those of a bag, or of a set with a capacity, are built from the elements."""
+    if kind.is_enumerable:
+        return list(itertools.islice(kind.values(), 40))
+    if isinstance(kind, SetType):
+        return [kind.check(set()), *(kind.check({item}) for item in kind.element.values())]
+    return [kind.check(items) for items in ([], [0], [0, 1], [1, 1])]
+
+
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", VARIABLES)
 def test_every_spelling_of_a_value_matches_only_that_value(name):
     kind = VARIABLES[name]
-    values = (
-        list(itertools.islice((getattr(kind, "contents", kind)).values(), 40))
-        if name != "bag"
-        else [kind.check(items) for items in ([], [0], [0, 1], [1, 1])]
-    )
+    contents = getattr(kind, "contents", kind)
+    values = some_values(contents)
     assert len(values) > 1
     for value in values:
-        for spelling in spellings(getattr(kind, "contents", kind), value):
+        for spelling in spellings(contents, value):
             parsed = coerce_value(kind, spelling)
             assert [other for other in values if partially_matches(kind.to_data(other), parsed)] == [value], spelling
 
@@ -93,6 +102,13 @@ def test_every_spelling_of_a_value_matches_only_that_value(name):
 def test_value_of_the_wrong_type_is_rejected(name, given):
     with pytest.raises(CoercionError):
         coerce_value(VARIABLES[name], given)
+
+
+@pytest.mark.parametrize("name", VARIABLES)
+def test_a_wrong_value_is_a_parameter_error_for_every_type(name):
+    """The hint lists the values of a small type, which failed for the types whose values cannot be listed."""
+    with pytest.raises(ParameterError, match="nonsense"):
+        resolve_value(VARIABLES[name], "nonsense")
 
 
 def test_ellipsis_and_omitted_fields_match_any_value():
