@@ -37,7 +37,7 @@ from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.liveness import fair_actions
 from quorate.analyses.prove.liveness.attempt import LivenessProver
 from quorate.analyses.prove.liveness.claims import declared_claims
-from quorate.analyses.prove.parameterized import query_solver
+from quorate.analyses.prove.parameterized import model_formulas
 from quorate.compiler.build import as_build
 from quorate.data.errors import InternalError
 from quorate.data.reasons.liveness import DoesNotSettle, FairnessNotUsed, OutsideLivenessRule, PremiseNotUsed
@@ -450,7 +450,7 @@ class GuardedWork(Workers):
     ("cls", "distort", "module"),
     [
         (GuardedWork, lambda enabled, tick: or_(enabled, True), fair_actions),
-        (FairAsAWhole, lambda enabled, tick: and_(enabled, tick), query_solver),
+        (FairAsAWhole, lambda enabled, tick: and_(enabled, tick), model_formulas),
     ],
     ids=["enabled too often", "enabled too rarely"],
 )

@@ -20,13 +20,9 @@ from quorate.analyses.prove.induction import FailedProof, ProofExplainer, Prover
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
 from quorate.analyses.prove.parameterized.known_answers import proof_digests, reusing_answers
 from quorate.analyses.prove.parameterized.late_capacity import may_overflow_despite_late
+from quorate.analyses.prove.parameterized.model_formulas import UnsupportedTransaction
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
-from quorate.analyses.prove.parameterized.query_solver import (
-    MANY_HYPOTHESES,
-    MAX_SECONDS,
-    ParameterizedSolver,
-    UnsupportedTransaction,
-)
+from quorate.analyses.prove.parameterized.query_solver import MANY_HYPOTHESES, MAX_SECONDS, ParameterizedSolver
 from quorate.analyses.prove.parameterized.scope import derive_scope, history_restrictions
 from quorate.analyses.prove.parameterized.validation.incremental import validate_changes
 from quorate.analyses.prove.parameterized.validation.validate import uncompared_actions

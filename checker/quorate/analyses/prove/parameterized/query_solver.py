@@ -5,39 +5,25 @@ z3 numbers sorts in order of first use in a process, so earlier proofs can chang
 
 from __future__ import annotations
 
-import copy
 import dataclasses
-import functools
 import itertools
 import time
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence, Set
-from functools import partial
-from typing import Any, assert_never
+from collections.abc import Container, Iterator, Mapping, Sequence, Set
+from typing import Any, Self, assert_never
 
 import z3
 
-from quorate.analyses.prove.assumptions import constraint_clauses, possible_failure
+from quorate.analyses.prove.assumptions import possible_failure
 from quorate.analyses.prove.parameterized import instantiation_hints
 from quorate.analyses.prove.parameterized.capacities import overflow_conditions
-from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.hypothesis_selection import HypothesisSelector
-from quorate.analyses.prove.parameterized.network_limits import find_network_limits
-from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
-from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
-from quorate.analyses.prove.parameterized.step_parts import StepPart, split_action
-from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
-from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
+from quorate.analyses.prove.parameterized.model_formulas import ModelFormulas, group_by_site
+from quorate.analyses.prove.parameterized.step_parts import StepPart
 from quorate.analyses.prove.queries import Query, QueryAnswer, solver_limit, unknown_reason, validity_status
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.compile import compile_inits
-from quorate.compiler.ir_walk import read_set
-from quorate.data.errors import Diagnostic
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp, StepLimitReached
-from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
-from quorate.smt.encoding import unsupported_diagnostic
 from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
 from quorate.smt.values import CannotEncode
@@ -70,107 +56,24 @@ RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
 proof quickly or never, so several short tries beat one long try."""
 
 
-class UnsupportedTransaction(Diagnostic):
-    """The diagnostic for a transaction that can be encoded only at fixed parameter values."""
-
-
-class ParameterizedSolver:
-    """A solver for queries about a model whose `free` parameters are symbolic. Only a "yes" answer is conclusive.
-    Raises LoadError if a declaration cannot be encoded, and ParameterError if a name is not an integer parameter."""
+class ParameterizedSolver(ModelFormulas):
+    """A solver for queries about a model whose `free` parameters are symbolic. Only a "yes" answer is conclusive."""
 
     def __init__(self, build: ModelBuild, properties: Sequence[Property], free: Sequence[str]) -> None:
-        self.build, resolver = build.cached(parameterize_build, tuple(free))
-        self.model, self.properties = self.build.model, tuple(properties)
-        self.system = self.build.system(properties)
+        super().__init__(build, properties, free)
         self.selector = HypothesisSelector(build, self.properties)
-        self.inits = compile_inits(self.model)
-        self.theory = ModelTheory(SymbolicParameters(resolver))
-        self.before = [self.theory.encoding(kind).unknown(name) for name, kind in self.system.variables]
-        self.network_limits = find_network_limits(self.model, self.system, free)
         self.max_seconds: float | None = None
         """A cap on the seconds that are converted to a resource limit, in place of one that follows the query time."""
         self.rlimit_used = 0
         """The z3 resource count of all queries so far."""
-        self._read_sets: dict[Property, set[int]] = {}
-        self._steps: dict[int, ParameterizedStep] = {}
-        self._parts: dict[int, list[StepPart]] = {}
-        self._hypotheses: dict[int, BoolTerm] = {}
         self._trigger_cache: dict[int, tuple[Any, Any]] = {}
         self._implication_cache: dict[tuple[int, tuple[int, ...]], QueryAnswer] = {}
 
-    def restricted_to(self, indices: Sequence[int]) -> ParameterizedSolver:
-        clone = copy.copy(self)
-        clone.properties = tuple(self.properties[number] for number in indices)
-        clone.system = dataclasses.replace(self.system, properties=tuple(self.system.properties[i] for i in indices))
-        clone._hypotheses = {new: self.hypothesis(old) for new, old in enumerate(indices)}
-        clone._implication_cache, clone.selector = {}, HypothesisSelector(self.selector.build, clone.properties)
+    def restricted_to(self, indices: Sequence[int]) -> Self:
+        clone = super().restricted_to(indices)
+        clone.selector = HypothesisSelector(self.selector.build, clone.properties)
+        clone._implication_cache = {}
         return clone
-
-    # -- unsupported constructs
-
-    def step_errors(self) -> Iterator[Diagnostic]:
-        """Yield a diagnostic for each action, and one for the initial states, that cannot be encoded."""
-        for number, action in enumerate(self.system.actions):
-            if (error := _encoding_error(partial(self.parts, number))) is not None:
-                diagnostic = unsupported_diagnostic(error, self.system, action)
-                if (method := transaction_of(self.model, action.name)) is not None:
-                    # The construct at fault is in the code generated for the statement.
-                    message = f"cannot generalize the transaction {method}: its statements need fixed parameter values"
-                    diagnostic = UnsupportedTransaction(diagnostic.code, message, diagnostic.span, diagnostic.hint)
-                yield diagnostic
-        if (error := _encoding_error(lambda: self.initial_steps)) is not None:
-            yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
-
-    def property_error(self, goal: int) -> Diagnostic | None:
-        error = _encoding_error(partial(self.hypothesis, goal))
-        return None if error is None else unsupported_diagnostic(error, self.system, self.system.properties[goal])
-
-    # -- formulas
-
-    def encode_property(self, goal: int, state: list[Value], old: list[Value] | None = None) -> BoolTerm:
-        """Encode that a property evaluates to true in `state` without failing. `old` is the state before the step."""
-        evaluator = ParameterizedEvaluator(self.theory, self.system, [state, state if old is None else old])
-        value = evaluator.evaluate(self.system.properties[goal].condition)
-        return and_(value, *(not_(fails) for _, fails in evaluator.faults))
-
-    def hypothesis(self, goal: int) -> BoolTerm:
-        """Return the cached formula for a property in the state before a step."""
-        if goal not in self._hypotheses:
-            self._hypotheses[goal] = self.encode_property(goal, self.before)
-        return self._hypotheses[goal]
-
-    def transition(self, action: int) -> ParameterizedStep:
-        """Return the cached transition of an action from the symbolic state `before`."""
-        if action not in self._steps:
-            self._steps[action] = encode_action(self.theory, self.system, action, self.before, self.network_limits)
-        return self._steps[action]
-
-    def parts(self, action: int) -> list[StepPart]:
-        """Return the parts of an action between its checkpoints, or else the whole action."""
-        if action not in self._parts:
-            whole = [StepPart(self.transition(action))]
-            self._parts[action] = (
-                split_action(self.theory, self.system, action, self.before, self.network_limits) or whole
-            )
-        return self._parts[action]
-
-    @functools.cached_property
-    def initial_steps(self) -> tuple[ParameterizedStep, ...]:
-        """The initial states: one step per `@init` method, or a single step to the declared initial values."""
-        return self._encode_inits("unset")
-
-    def _encode_inits(self, prefix: str) -> tuple[ParameterizedStep, ...]:
-        """Encode the initial steps. A variable that `@init` must set starts as an unknown whose name has `prefix`."""
-        declared = []
-        for name, kind in self.system.variables:
-            encoding = self.theory.encoding(kind)
-            init = self.model._declared[name].init
-            declared.append(encoding.unknown(f"{prefix} {name}") if init is ... else encoding.initial(init))
-        if not self.inits.actions:
-            return (ParameterizedStep(True, declared),)
-        return tuple(encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))
-
-    # -- queries
 
     def answer(self, query: Query) -> QueryAnswer:
         """Answer a query. The status is "unknown" if the query cannot be encoded or z3 raises an error."""
@@ -276,21 +179,6 @@ class ParameterizedSolver:
         retry = self._refute([*claims, *axioms], assumed, query, start, share=share)
         return retry if retry.status == "yes" else dataclasses.replace(answer, seconds=retry.seconds)
 
-    def _property_after(self, goal: int, step: ParameterizedStep) -> BoolTerm:
-        """Encode a property after a step. For an invariant whose variables the step leaves alone, that is the formula
-        before the step."""
-        if self.properties[goal].is_step_invariant:
-            return self.encode_property(goal, step.after, self.before)
-        if all(step.after[index] is self.before[index] for index in self._read_set(goal)):
-            return self.hypothesis(goal)
-        return self.encode_property(goal, step.after)
-
-    def _read_set(self, goal: int) -> set[int]:
-        prop = self.properties[goal]
-        if prop not in self._read_sets:
-            self._read_sets[prop] = read_set(self.system.properties[goal].condition)
-        return self._read_sets[prop]
-
     def _refute_with_retries(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float
     ) -> QueryAnswer:
@@ -346,7 +234,7 @@ class ParameterizedSolver:
                         yield PossibleFailure(name, "unassigned", in_history=self.model._declared[variable]._is_history)
             # A constraint's sites are numbered in another system than those of an `@init` method.
             for system, failures in ((self.inits, step.failures), (self.system, self._constraint_failures(step))):
-                for site, fails in _group_by_site(failures).items():
+                for site, fails in group_by_site(failures).items():
                     if self._rule_out(fails, {}, set(), query, time.perf_counter()).status != "yes":
                         yield possible_failure(system, name, site)
 
@@ -392,23 +280,6 @@ class ParameterizedSolver:
             if used := [numbers[name] for name in self.properties[number].used_names if name in numbers]:
                 yield number, *used
         yield from (ranked[:size] for size in GROUP_SIZES if size < len(ranked))
-
-    def _failure_conditions(self, action: int) -> dict[int | None, BoolTerm]:
-        """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""
-        step = self.transition(action)
-        return _group_by_site((*step.failures, *self._constraint_failures(step)))
-
-    def _constraint_failures(self, step: ParameterizedStep) -> list[tuple[int | None, BoolTerm]]:
-        evaluator = ParameterizedEvaluator(self.theory, self.system, [step.after, step.after])
-        for constraint in self.system.constraints:
-            evaluator.evaluate(constraint.condition)
-        return [(site, and_(step.enabled, fault)) for site, fault in evaluator.faults]
-
-    @functools.cached_property
-    def _constraints(self) -> dict[int, BoolTerm]:
-        """The constraint clauses in the state before a step. Clause `n` has the key `~n`."""
-        evaluator = ParameterizedEvaluator(self.theory, self.system, [self.before, self.before])
-        return {~n: evaluator.evaluate(clause.condition) for n, clause in enumerate(constraint_clauses(self.system))}
 
     def _check_implied(self, query: Query, later: Mapping[int, BoolTerm]) -> QueryAnswer:
         """Check whether the goal follows, within one state, from properties `later` in the list, and so is inductive if
@@ -496,22 +367,3 @@ class ParameterizedSolver:
             # Split cases in formula order, as Boogie does.
             solver.set(mbqi=False, auto_config=False, case_split=3)
         return solver
-
-
-def _group_by_site(failures: Iterable[tuple[int | None, BoolTerm]]) -> dict[int | None, BoolTerm]:
-    by_site: dict[int | None, BoolTerm] = {}
-    for site, fails in failures:
-        if fails is not False:
-            by_site[site] = or_(by_site.get(site, False), exists(free_variables(fails), fails))
-    return by_site
-
-
-def _encoding_error(encode: Callable[[], Any]) -> CannotEncode | None:
-    """Call `encode`, and return the reason if it fails."""
-    try:
-        encode()
-    except CannotEncode as refusal:
-        return refusal
-    except z3.Z3Exception as error:
-        return CannotEncode(f"z3 error: {error}")
-    return None
