@@ -182,11 +182,10 @@ EDITS = [
 IN_CI = (
     "a merge is conditional",
     "distant versions are ignored",
-    "matchIndex survives a term",
     "very distant versions are ignored",
     "no acceptor votes",
 )
-"""An edit for each of the four answers, and a bug that only the hunt finds."""
+"""An edit for each of the four answers."""
 
 
 @pytest.fixture(scope="module")

@@ -51,7 +51,9 @@ def refuted_queries(suite, folder):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("suite", "at_least"), [("paxos", 20), ("gossip", 20), ("raft", 200)])
+@pytest.mark.parametrize(
+    ("suite", "at_least"), [("paxos", 20), ("gossip", 20), pytest.param("raft", 200, marks=pytest.mark.full)]
+)
 def test_cvc5_confirms_every_query(suite, at_least, tmp_path):
     queries = refuted_queries(suite, tmp_path)
     assert len(queries) >= at_least

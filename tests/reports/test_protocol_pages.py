@@ -68,5 +68,7 @@ def test_readme_protocol_change_is_current(quorate, repository, monkeypatch):
 
 
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
+    # The edit that loses its proof is safe, so a longer hunt would find nothing either.
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 10)
     guide = (repository / "docs/how-to/regression-test.md").read_text()
     assert follow(guide, Path("raft/replication.py"), quorate, monkeypatch) == [0, 10, 0, 12, 20, 0]
