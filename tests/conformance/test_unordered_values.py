@@ -1,9 +1,15 @@
 """Bags and sets with a capacity have no order. An engine handles them as elements and choices, or refuses them."""
 
+import itertools
+import random
+
 import pytest
 
 from quorate import check, prove
+from quorate.analyses.corrections import correction_names
 from quorate.data.errors import LoadError
+from quorate.language.types.scalars import IntType
+from quorate.language.types.sets import SetType
 
 MODEL = """
 class M(Model):
@@ -53,3 +59,60 @@ def test_a_proof_accepts_a_local_set_of_one_bag(load):
 def test_listing_their_values_is_refused(engine, claim, domain, load):
     with pytest.raises(LoadError, match="Bag"):
         engine(load(claim, domain))
+
+
+CHOOSES = """
+class M(Model):
+    Few = Set(Int(0, {size} - 1), capacity={capacity})
+    Choice = {choice}
+    group = Set(Int(0, {size} - 1), init=...)
+
+    @init(choice=Choice)
+    def start(self, choice):
+        self.group = set({members})
+
+    @action()
+    def clear(self):
+        self.group.clear()
+
+    @invariant
+    def lacks_the_last(self):
+        return {size} - 1 not in self.group
+"""
+
+
+@pytest.fixture
+def choosing(probe, folder):
+    def load(size, capacity, choice="Few", members="choice"):
+        return probe.load(CHOOSES.format(size=size, capacity=capacity, choice=choice, members=members), folder)()
+
+    return load
+
+
+@pytest.mark.parametrize(("size", "capacity"), [(1, 1), (3, 1), (3, 2), (3, 5), (7, 3)])
+@pytest.mark.parametrize(("choice", "members"), [("Few", "choice"), ("Record(few=Few, flag=Bool())", "choice.few")])
+def test_init_chooses_every_set_within_the_capacity(size, capacity, choice, members, choosing):
+    """The sets were listed as the first bit patterns, which skipped some and included others that are too large."""
+    model = choosing(size, capacity, choice, members)
+    expected = {frozenset(few) for count in range(capacity + 1) for few in itertools.combinations(range(size), count)}
+    assert {frozenset(state.group) for state in model.initial_states()} == expected
+
+
+@pytest.mark.parametrize("engine", [check, prove])
+def test_a_violation_in_the_last_initial_set_is_found(engine, choosing):
+    assert engine(choosing(3, 1)).verdict.name == "violated"
+
+
+@pytest.mark.parametrize(("size", "capacity"), [(5, 0), (6, 2), (40, 39), (2**60, 3)])
+def test_ranks_of_sets_with_a_capacity_follow_their_sort_order(size, capacity):
+    kind = SetType(IntType(0, size - 1), capacity=capacity)
+    draw = random.Random(1)
+    ranks = sorted({0, kind.cardinality - 1, *(draw.randrange(kind.cardinality) for _ in range(20))})
+    values = [kind.check(set(kind.unrank(rank))) for rank in ranks]
+    assert [kind.rank(value) for value in values] == ranks
+    assert sorted(values, key=kind.sort_key) == values
+
+
+@pytest.mark.parametrize(("capacity", "names"), [(1, ("init-sets",)), (2, ())])
+def test_only_searches_that_missed_sets_must_restart(capacity, names, choosing):
+    assert correction_names(choosing(3, capacity)) == names

@@ -15,6 +15,8 @@ from quorate.data.errors import join_names
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.timers import Timer, nested_declarations
+from quorate.language.types.base import Type
+from quorate.language.types.sets import SetType
 
 
 @dataclass(frozen=True)
@@ -58,11 +60,24 @@ def _inherits_several_lists(model: Model) -> bool:
     return inherits_several_lists(type(model))
 
 
+def _init_chooses_a_bounded_set(model: Model) -> bool:
+    inits = [action for action in model._meta.actions if action.kind == "init"]
+    return any(_was_misenumerated(kind) for action in inits for kind in action.arguments.values())
+
+
+def _was_misenumerated(kind: Type) -> bool:
+    # The old enumeration was right if the capacity excluded at most the set of all elements.
+    if isinstance(kind, SetType) and kind.capacity is not None and kind.capacity < kind.element.cardinality - 1:
+        return kind.capacity > 0
+    return any(map(_was_misenumerated, kind.parts))
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
     Correction("crashed-timers", "1.0.0", "the timers of crashed nodes", _has_timers_and_crashes, forces_restart=True),
     Correction("bases", "1.0.0", "inheritance from several bases", _inherits_several_lists, forces_restart=False),
+    Correction("init-sets", "1.1.0", "the sets that @init chooses", _init_chooses_a_bounded_set, forces_restart=True),
 )
 
 

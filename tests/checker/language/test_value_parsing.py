@@ -16,7 +16,6 @@ from quorate.execution.partial_state_match import partially_matches
 from quorate.execution.step_patterns import resolve_value
 from quorate.language.parsing.steps import parse_printed_steps
 from quorate.language.parsing.values import CoercionError, coerce_value
-from quorate.language.types.sets import SetType
 from quorate_reports.text.values import format_value
 
 
@@ -43,6 +42,8 @@ class Everything(Model):
     log = Seq(Entry, 1, init=())
     bag = Bag(Int(0, 1), 2, init=())
     network = Network(Vote, Ask, capacity=1)
+    Ping = Message(src=Server)
+    pings = Network(Ping)
 
     @action()
     def go(self):
@@ -68,11 +69,9 @@ def spellings(kind, value):
 
 
 def some_values(kind):
-    """Return distinct values of a type. Those of a bag, or of a set with a capacity, are built from the elements."""
+    """Return distinct values of a type. Those of the bag cannot be listed."""
     if kind.is_enumerable:
         return list(itertools.islice(kind.values(), 40))
-    if isinstance(kind, SetType):
-        return [kind.check(set()), *(kind.check({item}) for item in kind.element.values())]
     return [kind.check(items) for items in ([], [0], [0, 1], [1, 1])]
 
 

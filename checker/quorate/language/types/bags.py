@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from quorate.data.errors import LoadError
 from quorate.language.types.base import MAX_COUNT, UNBOUNDED, Compound, ModelFault, Type
 from quorate.language.types.options import describe_collection
 
@@ -45,6 +46,13 @@ class BagType(Type):
         if self.capacity == UNBOUNDED:
             return MAX_COUNT
         return math.comb(self.element.cardinality + self.capacity, self.capacity)
+
+    @property
+    def is_enumerable(self) -> bool:
+        return False
+
+    def unrank(self, rank: int) -> BagValue:
+        raise LoadError(f"the values of {self.describe()} cannot be listed", hint="use a Set or a Seq in its place")
 
     def check(self, value: Any) -> BagValue:
         if not isinstance(value, list | tuple | BagValue):

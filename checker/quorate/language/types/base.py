@@ -12,7 +12,6 @@ import functools
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Self
 
-from quorate.data.errors import LoadError
 from quorate.data.nouns import with_article
 
 
@@ -81,9 +80,14 @@ class Type:
         return ()
 
     @property
+    def is_ordered(self) -> bool:
+        """True if compiled code can rank the values. False if they contain a bag, or a set with a capacity."""
+        return self.has_order and all(part.is_ordered for part in self.parts)
+
+    @property
     def is_enumerable(self) -> bool:
-        """True if the values can be ranked and listed. False for a bag, and for a set with a capacity."""
-        return self.has_order and all(part.is_enumerable for part in self.parts)
+        """True if `values` can list the values. False if they contain a bag."""
+        return all(part.is_enumerable for part in self.parts)
 
     @property
     def is_parametric(self) -> bool:
@@ -117,10 +121,7 @@ class Type:
         raise NotImplementedError
 
     def values(self) -> Iterator[Any]:
-        """Iterate over all values in rank order. Raise LoadError if they have no order."""
-        if not self.is_enumerable:
-            hint = "use a Set without capacity=, or a Seq, in its place"
-            raise LoadError(f"the values of {self.describe()} cannot be listed", hint=hint)
+        """Iterate over all values in rank order. Raise LoadError at a value that contains a bag."""
         return (self.unrank(rank) for rank in range(self.cardinality))
 
     def rank(self, value: Any) -> int:

@@ -36,6 +36,9 @@ class NetworkType(Type):
     def cardinality(self) -> int:
         return self.contents.cardinality
 
+    def unrank(self, rank: int) -> Any:
+        return self.contents.unrank(rank)
+
     def check(self, value: Any) -> Any:
         return self.contents.check(value)
 

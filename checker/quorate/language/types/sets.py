@@ -60,16 +60,22 @@ class SetType(Type):
             return capped_power(2, self.element.cardinality)
         if self.capacity * self.element.cardinality.bit_length() > 2**16:
             return MAX_COUNT
-        return sum(math.comb(self.element.cardinality, size) for size in range(self.capacity + 1))
+        return _count_subsets(self.element.cardinality, self.capacity)
 
     def rank(self, value: Any) -> int:
-        return sum(1 << self.element.rank(item) for item in value)
+        if self.capacity is None:
+            return sum(1 << self.element.rank(item) for item in value)
+        # Each element skips the sets that agree on the higher elements and otherwise have only lower ones.
+        ranks = sorted(map(self.element.rank, value), reverse=True)
+        return sum(_count_subsets(rank, self.capacity - used) for used, rank in enumerate(ranks))
 
     def sort_key(self, value: Any) -> Any:
         return tuple(sorted(map(self.element.sort_key, value._items), reverse=True))
 
     def unrank(self, rank: int) -> SetValue:
-        return SetValue(self, frozenset(self.element.unrank(i) for i in range(rank.bit_length()) if rank >> i & 1))
+        if self.capacity is None:
+            return SetValue(self, frozenset(self.element.unrank(i) for i in range(rank.bit_length()) if rank >> i & 1))
+        return SetValue(self, frozenset(map(self.element.unrank, _unrank_subset(rank, self.capacity))))
 
     def elements(self, value: Iterable[Any]) -> frozenset[Any]:
         """Check each item against the element type and return the canonical values."""
@@ -96,6 +102,25 @@ class SetType(Type):
         if not isinstance(data, Mapping) or not isinstance(data.get("#set"), list):
             raise self._range_fault(data)
         return self.check({self.element.from_data(item) for item in data["#set"]})
+
+
+def _count_subsets(elements: int, max_size: int) -> int:
+    return sum(math.comb(elements, size) for size in range(min(elements, max_size) + 1))
+
+
+def _unrank_subset(rank: int, max_size: int) -> Iterator[int]:
+    """Yield, highest first, the members of the set with this rank among sets of at most `max_size` natural numbers."""
+    while rank:
+        # Find the highest member by bisection. `bisect` cannot, because ranks can exceed a machine word.
+        low, high = 0, 1
+        while _count_subsets(high, max_size) <= rank:
+            low, high = high, 2 * high
+        while high - low > 1:
+            middle = (low + high) // 2
+            low, high = (middle, high) if _count_subsets(middle, max_size) <= rank else (low, middle)
+        yield low
+        rank -= _count_subsets(low, max_size)
+        max_size -= 1
 
 
 class SetValue(Compound, Set[Any]):

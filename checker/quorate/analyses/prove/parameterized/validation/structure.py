@@ -70,7 +70,7 @@ class FiniteStructure(FormulaEvaluator):
         self.tables, self.guesses, self.memo, self._collections = {}, {}, {}, {}
         for sort, kind in list(self.world.opaque_types.items()):
             concrete = self._types.get(sort)
-            if concrete is not None and concrete.is_enumerable and concrete.cardinality <= MAX_ENUMERATED_VALUES:
+            if concrete is not None and concrete.is_ordered and concrete.cardinality <= MAX_ENUMERATED_VALUES:
                 for native in concrete.values():
                     self.add_collection(kind, native)
 
