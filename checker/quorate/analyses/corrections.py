@@ -62,14 +62,12 @@ def _inherits_several_lists(model: Model) -> bool:
 
 def _init_chooses_a_bounded_set(model: Model) -> bool:
     inits = [action for action in model._meta.actions if action.kind == "init"]
-    return any(_was_misenumerated(kind) for action in inits for kind in action.arguments.values())
+    return any(_was_misenumerated(part) for init in inits for kind in init.arguments.values() for part in kind.walk())
 
 
 def _was_misenumerated(kind: Type) -> bool:
-    # The old enumeration was right if the capacity excluded at most the set of all elements.
-    if isinstance(kind, SetType) and kind.capacity is not None and kind.capacity < kind.element.cardinality - 1:
-        return kind.capacity > 0
-    return any(map(_was_misenumerated, kind.parts))
+    # Listing the first bit patterns was right if only the empty set fits, or if at most the full set does not.
+    return isinstance(kind, SetType) and 0 < kind.max_elements < kind.element.cardinality - 1
 
 
 CORRECTIONS = (

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any, TypeAlias
 
-from quorate.analyses.reduce.supported import IDENTITY_OPERATORS, nested_types
+from quorate.analyses.reduce.supported import IDENTITY_OPERATORS
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import map_children, walk_ir
 from quorate.language.types import (
@@ -45,7 +45,7 @@ def message_types(kind: Type) -> tuple[RecordType, ...]:
 
 
 def record_types(kind: Type) -> Iterator[RecordType]:
-    return (part for part in nested_types(kind) if isinstance(part, RecordType))
+    return (part for part in kind.walk() if isinstance(part, RecordType))
 
 
 class Cone:
@@ -228,7 +228,7 @@ class Cone:
 
     def _need_keys(self, kind: Type) -> None:
         """Add the fields of all map keys in a type, and those that assign a message to its queue."""
-        for part in nested_types(kind):
+        for part in kind.walk():
             if isinstance(part, MapType):
                 self._need_identity(part.key_type)
                 if isinstance(part.value_type, SeqType) and isinstance(part.value_type.element, UnionType):

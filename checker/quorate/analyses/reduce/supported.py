@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.ops import OPERATORS
 from quorate.language import types
-from quorate.language.types import Type
 
 IDENTITY_OPERATORS = frozenset(
     ("eq", "contains", "count", "subset", "intersection", "difference", "symmetric_difference", "rank")
@@ -35,20 +32,13 @@ def can_slice(system: ir.System) -> bool:
             return False
         if hasattr(node, "type"):
             kinds.add(node.type)
-    return not system.temporal and all(type(part) in _TYPES for kind in kinds for part in nested_types(kind))
-
-
-def nested_types(kind: Type) -> Iterator[Type]:
-    """Yield a type and all types nested in it."""
-    yield kind
-    for part in kind.parts:
-        yield from nested_types(part)
+    return not system.temporal and all(type(part) in _TYPES for kind in kinds for part in kind.walk())
 
 
 def _is_known(node: object) -> bool:
     match node:
         case ir.Const(kind, value):
-            return value is None or not any(isinstance(part, types.RecordType) for part in nested_types(kind))
+            return value is None or not any(isinstance(part, types.RecordType) for part in kind.walk())
         case ir.Field(_, record, _):
             return isinstance(record.type, types.RecordType | types.UnionType)
         case ir.Operate():

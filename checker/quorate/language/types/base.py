@@ -79,6 +79,12 @@ class Type:
         """The direct component types."""
         return ()
 
+    def walk(self) -> Iterator[Type]:
+        """Yield this type and all types nested in it."""
+        yield self
+        for part in self.parts:
+            yield from part.walk()
+
     @property
     def is_ordered(self) -> bool:
         """True if compiled code can rank the values. False if they contain a bag, or a set with a capacity."""

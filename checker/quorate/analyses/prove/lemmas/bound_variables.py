@@ -6,7 +6,7 @@ import enum
 import itertools
 import math
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from typing import Any
 
 from quorate.analyses.prove.lemmas.integer_sorts import (
@@ -55,7 +55,7 @@ class BoundVariables:
         for name, kind in self.model._meta.types.items():
             if name not in model._meta.variables and isinstance(kind, NodeType | IntType | RecordType):
                 self.domains.setdefault(kind, f"m.{name}")
-        parts = dict.fromkeys(part for kind in self.model._meta.variables.values() for part in walk_type(kind))
+        parts = dict.fromkeys(part for kind in self.model._meta.variables.values() for part in kind.walk())
         index_types = self._extra_index_types(parts)
         # Unnamed integer ranges can be quantified over too.
         for kind in (*parts, *index_types):
@@ -192,14 +192,8 @@ def _class_attributes(model: Model) -> dict[str, Any]:
 def enum_names(model: Model) -> dict[type[enum.Enum], str]:
     """Map each enum of a model to its name in source: `m.Role` if nested in the class, otherwise `Role`."""
     nested = {value: f"m.{name}" for name, value in _class_attributes(model).items() if isinstance(value, type)}
-    kinds = (kind for outer in model._meta.types.values() for kind in walk_type(outer) if isinstance(kind, EnumType))
+    kinds = (kind for outer in model._meta.types.values() for kind in outer.walk() if isinstance(kind, EnumType))
     return {kind.enum: nested.get(kind.enum, kind.enum.__name__) for kind in kinds}
-
-
-def walk_type(kind: Type) -> Iterator[Type]:
-    yield kind
-    for part in kind.parts:
-        yield from walk_type(part)
 
 
 def derived_integers(model: Model) -> dict[str, Expression]:

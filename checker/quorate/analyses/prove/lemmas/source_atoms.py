@@ -7,12 +7,11 @@ some node.
 from __future__ import annotations
 
 import ast
-import itertools
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast
 
-from quorate.analyses.prove.lemmas.bound_variables import derived_integers, walk_type
+from quorate.analyses.prove.lemmas.bound_variables import derived_integers
 from quorate.analyses.prove.lemmas.helper_calls import helper_applications, is_boolean_expression
 from quorate.analyses.prove.lemmas.inlining import HelperInliner
 from quorate.analyses.prove.lemmas.integer_sorts import with_declared_types
@@ -50,7 +49,7 @@ def extract_templates(model: Model, conditions: Sequence[Predicate] = ()) -> lis
 class _TemplateExtractor:
     def __init__(self, model: Model) -> None:
         self.model, self.sources = model, SourceCache()
-        kinds = itertools.chain.from_iterable(map(walk_type, self.model._meta.types.values()))
+        kinds = (kind for outer in self.model._meta.types.values() for kind in outer.walk())
         self.allowed_names = {kind.enum.__name__ for kind in kinds if isinstance(kind, EnumType)} | {*BUILTINS}
         self.inliner = HelperInliner(self.model, self._try_parse)
         self.network = next((n for n, kind in self.model._meta.variables.items() if isinstance(kind, NetworkType)), "")

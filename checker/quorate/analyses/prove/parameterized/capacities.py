@@ -59,12 +59,12 @@ def capacity_failures(build: ModelBuild, systems: Sequence[ir.System]) -> Iterat
 def _may_exceed_capacity(write: ir.Store | ir.Update, kind: Type, concrete: Type) -> bool:
     """Return True if the write may exceed a capacity and the encoding does not check for that. `kind` and `concrete`
     are the parameterized and the concrete type of the variable."""
-    bounded = [part for part in _nested_types(_type_at(concrete, write.target.path)) if _has_capacity(part)]
+    bounded = [part for part in _type_at(concrete, write.target.path).walk() if _has_capacity(part)]
     if isinstance(write, ir.Store):
         return bool(bounded) and not (isinstance(write.value, ir.Display) and not write.value.elements)
     if write.operator in SHRINKING_UPDATES:
         return False
-    is_unbounded = any(isinstance(part, SeqType) and part.max_len == UNBOUNDED for part in _nested_types(kind))
+    is_unbounded = any(isinstance(part, SeqType) and part.max_len == UNBOUNDED for part in kind.walk())
     is_encoded = write.operator == "append" and len(bounded) == 1 and not is_unbounded
     return bool(bounded) and not is_encoded
 
@@ -80,17 +80,11 @@ def _type_at(kind: Any, path: Sequence[Any]) -> Any:
 
 
 def _builds_bounded_record(node: ir.Make) -> bool:
-    return node.type.has_unenforced_capacity or any(map(_has_capacity, _nested_types(node.type)))
+    return node.type.has_unenforced_capacity or any(map(_has_capacity, node.type.walk()))
 
 
 def _has_capacity(kind: Type) -> bool:
     return isinstance(kind, SeqType | BagType) or (isinstance(kind, SetType) and kind.capacity is not None)
-
-
-def _nested_types(kind: Type) -> Iterator[Type]:
-    yield kind
-    for part in kind.parts:
-        yield from _nested_types(part)
 
 
 def overflow_conditions(
@@ -179,6 +173,6 @@ def _is_bounded(theory: ModelTheory, declared: Declaration) -> bool:
     """Return True if the declaration or a part of it has a capacity. A set's parameterized type omits its capacity."""
     return (
         getattr(declared, "capacity", None) is not None
-        or any(map(_has_capacity, _nested_types(theory.params.resolver.type(declared))))
+        or any(map(_has_capacity, theory.params.resolver.type(declared).walk()))
         or any(_is_bounded(theory, part) for part in nested_declarations(declared))
     )
