@@ -115,8 +115,6 @@ def test_type_constraints_admit_exactly_the_values_of_the_type(kind):
 
 @pytest.mark.parametrize("kind", [k for k in SMALL if not isinstance(k, BagType)], ids=lambda kind: kind.describe())
 def test_encoded_order_matches_rank_order(kind):
-    if isinstance(kind, SetType) and kind.capacity is not None:
-        pytest.skip("sets with a capacity are not ordered")
     values = [encoder_for(kind).encode(value) for value in itertools.islice(kind.values(), 40)]
     for (i, left), (j, right) in itertools.product(enumerate(values), repeat=2):
         assert encoder_for(kind).precedes(left, right) is (i < j)

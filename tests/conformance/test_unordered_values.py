@@ -1,4 +1,4 @@
-"""Bags and sets with a capacity have no order. An engine handles them as elements and choices, or refuses them."""
+"""Compiled code cannot rank bags, or sets with a capacity. An engine handles them correctly, or refuses them."""
 
 import itertools
 import random
@@ -48,6 +48,12 @@ def test_the_search_compares_them_in_a_local_set(elements, load):
 
 def test_a_proof_accepts_a_local_set_of_one_bag(load):
     assert prove(load("len({self.bag}) == 1")).verdict.name == "proved"
+
+
+@pytest.mark.parametrize(("count", "verdict"), [("1 + int(self.group != self.nobody)", "proved"), ("1", "violated")])
+def test_a_proof_compares_sets_with_a_capacity_in_a_local_set(count, verdict, load):
+    model = load(f"len({{self.group, self.nobody, self.group}}) == {count}")
+    assert prove(model, k=2).verdict.name == verdict
 
 
 @pytest.mark.parametrize("engine", [check, prove])
@@ -116,3 +122,13 @@ def test_ranks_of_sets_with_a_capacity_follow_their_sort_order(size, capacity):
 @pytest.mark.parametrize(("capacity", "names"), [(1, ("init-sets",)), (2, ())])
 def test_only_searches_that_missed_sets_must_restart(capacity, names, choosing):
     assert correction_names(choosing(3, capacity)) == names
+
+
+@pytest.mark.parametrize(("members", "names"), [("x for few in self.Few for x in few", ("init-sets",)), ("[0]", ())])
+def test_a_loop_over_the_sets_in_init_forces_a_restart_too(members, names, choosing):
+    assert correction_names(choosing(3, 1, "Bool()", members)) == names
+
+
+def test_many_initial_sets_are_listed_by_cpython(choosing, monkeypatch):
+    monkeypatch.setattr("quorate.search.initial_states.MIN_CHOICES_TO_COMPILE", 1)
+    assert check(choosing(3, 1)).verdict.name == "violated"

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
-from quorate.data.errors import join_names
+from quorate.data.errors import LoadError, join_names
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.timers import Timer, nested_declarations
@@ -60,14 +60,29 @@ def _inherits_several_lists(model: Model) -> bool:
     return inherits_several_lists(type(model))
 
 
-def _init_chooses_a_bounded_set(model: Model) -> bool:
+def _init_lists_bounded_sets(model: Model) -> bool:
     inits = [action for action in model._meta.actions if action.kind == "init"]
-    return any(_was_misenumerated(part) for init in inits for kind in init.arguments.values() for part in kind.walk())
+    if any(_was_misenumerated(kind) for init in inits for kind in init.arguments.values()):
+        return True
+    if not inits or not any(map(_was_misenumerated, model._meta.types.values())):
+        return False
+    # Few models get this far, so the compiler is imported lazily.
+    from quorate.compiler import ir
+    from quorate.compiler.compile import compile_inits
+    from quorate.compiler.ir_walk import walk_ir
+
+    try:
+        nodes = [node for init in compile_inits(model).actions for node in walk_ir(init)]
+    except LoadError:
+        # Only CPython can run this `@init`, so its loops are unknown.
+        return True
+    return any(isinstance(node, ir.AllOf) and _was_misenumerated(node.type) for node in nodes)
 
 
 def _was_misenumerated(kind: Type) -> bool:
     # Listing the first bit patterns was right if only the empty set fits, or if at most the full set does not.
-    return isinstance(kind, SetType) and 0 < kind.max_elements < kind.element.cardinality - 1
+    sets = (part for part in kind.walk() if isinstance(part, SetType))
+    return any(0 < part.max_elements < part.element.cardinality - 1 for part in sets)
 
 
 CORRECTIONS = (
@@ -75,7 +90,7 @@ CORRECTIONS = (
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
     Correction("crashed-timers", "1.0.0", "the timers of crashed nodes", _has_timers_and_crashes, forces_restart=True),
     Correction("bases", "1.0.0", "inheritance from several bases", _inherits_several_lists, forces_restart=False),
-    Correction("init-sets", "1.1.0", "the sets that @init chooses", _init_chooses_a_bounded_set, forces_restart=True),
+    Correction("init-sets", "1.1.0", "the sets that @init lists", _init_lists_bounded_sets, forces_restart=True),
 )
 
 

@@ -12,6 +12,7 @@ from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import MAX_FAN_OUT, Kernel, build_kernel
 from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.codegen.packing.codec import decode
+from quorate.codegen.packing.layout import TypeTooWide
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
@@ -51,7 +52,12 @@ def compile_initial_states(model: Model, kernel: Kernel) -> CompiledInitialState
     ]
     seed = kernel.codec.encode(State(model._meta.variables, tuple(values)))
     source = _SingleStateSource(seed)
-    worker = ExpanderThread(build_kernel(system, kernel.cache_dir), source, 1, None)
+    try:
+        init_kernel = build_kernel(system, kernel.cache_dir)
+    except TypeTooWide:
+        # CPython can list more types than compiled code, such as a set with a capacity.
+        return None
+    worker = ExpanderThread(init_kernel, source, 1, None)
     chunks = []
     for batch in worker.expand(0, 1):
         if batch.finding != ExpansionStop.NONE:

@@ -329,7 +329,22 @@ class SortedSlotsEncoder(TupleEncoder):
         )
 
     def _precedes(self, left: Value, right: Value) -> BoolTerm:
-        raise self.unsupported()
+        if isinstance(self.kind, BagType):
+            raise self.unsupported()
+        # The largest element in which the sets differ decides the order.
+        only_left, only_right = self._difference(left, right), self._difference(right, left)
+        return or_(*(and_(slot.present, self._all_precede(only_left, slot.value)) for slot in only_right))
+
+    def _difference(self, slots: Value, others: Value) -> list[Maybe]:
+        """Return the slots, with those emptied whose element is also in `others`."""
+        result = []
+        for slot in slots:
+            is_shared = or_(*(and_(other.present, self.element.equal(slot.value, other.value)) for other in others))
+            result.append(Maybe(and_(slot.present, not_(is_shared)), slot.value))
+        return result
+
+    def _all_precede(self, slots: Value, element: Value) -> BoolTerm:
+        return and_(*(implies(slot.present, self.element.precedes(slot.value, element)) for slot in slots))
 
 
 class SequenceEncoder(TypeEncoder):
