@@ -72,10 +72,11 @@ def _init_lists_bounded_sets(model: Model) -> bool:
     from quorate.compiler.ir_walk import walk_ir
 
     try:
-        nodes = [node for init in compile_inits(model).actions for node in walk_ir(init)]
+        system = compile_inits(model)
     except LoadError:
         # Only CPython can run this `@init`, so its loops are unknown.
         return True
+    nodes = (node for init in system.actions for node in walk_ir(init))
     return any(isinstance(node, ir.AllOf) and _was_misenumerated(node.type) for node in nodes)
 
 
