@@ -17,7 +17,7 @@ class M(Model):
     bag = Var(Few, init=())
     empty = Var(Few, init=())
     group = Set(Int(0, 2), capacity=2, init=set())
-    nobody = Set(Int(0, 2), capacity=2, init=set())
+    no_group = Set(Int(0, 2), capacity=2, init=set())
 
     @action({domain})
     def grow(self, item):
@@ -37,7 +37,7 @@ def load(probe, folder):
 
 
 @pytest.mark.parametrize(
-    "elements", ["self.bag, self.empty", "self.group, self.nobody", "(self.bag, 1), (self.empty, 1)"]
+    "elements", ["self.bag, self.empty", "self.group, self.no_group", "(self.bag, 1), (self.empty, 1)"]
 )
 def test_the_search_compares_them_in_a_local_set(elements, load):
     model = load(f"len({{{elements}}}) == (2 if self.bag else 1)")
@@ -50,9 +50,9 @@ def test_a_proof_accepts_a_local_set_of_one_bag(load):
     assert prove(load("len({self.bag}) == 1")).verdict.name == "proved"
 
 
-@pytest.mark.parametrize(("count", "verdict"), [("1 + int(self.group != self.nobody)", "proved"), ("1", "violated")])
+@pytest.mark.parametrize(("count", "verdict"), [("1 + int(self.group != self.no_group)", "proved"), ("1", "violated")])
 def test_a_proof_compares_sets_with_a_capacity_in_a_local_set(count, verdict, load):
-    model = load(f"len({{self.group, self.nobody, self.group}}) == {count}")
+    model = load(f"len({{self.group, self.no_group, self.group}}) == {count}")
     assert prove(model, k=2).verdict.name == verdict
 
 

@@ -81,7 +81,7 @@ def _init_lists_bounded_sets(model: Model) -> bool:
 
 
 def _was_misenumerated(kind: Type) -> bool:
-    # Listing the first bit patterns was right if only the empty set fits, or if at most the full set does not.
+    # Version 1.1.0 listed the bit masks 0, 1, 2, ..., which is correct only for a capacity of 0 or at least n - 1.
     sets = (part for part in kind.walk() if isinstance(part, SetType))
     return any(0 < part.max_elements < part.element.cardinality - 1 for part in sets)
 

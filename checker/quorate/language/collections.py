@@ -115,7 +115,6 @@ def bag_type(element: Type, capacity: int, name: str | None, max_size: int = MAX
 
 def require_ordered(kind: Type, role: str) -> None:
     """Raise ParameterError unless the values of the type `kind` and of all its component types can be ranked."""
-    if not kind.has_order:
-        raise ParameterError(f"{role} cannot be {kind.describe()}", hint="use a Set without capacity= in its place")
-    for part in kind.parts:
-        require_ordered(part, role)
+    for part in kind.walk():
+        if not part.has_order:
+            raise ParameterError(f"{role} cannot be {part.describe()}", hint="use a Set without capacity= in its place")

@@ -336,7 +336,7 @@ class SortedSlotsEncoder(TupleEncoder):
         return or_(*(and_(slot.present, self._all_precede(only_left, slot.value)) for slot in only_right))
 
     def _difference(self, slots: Value, others: Value) -> list[Maybe]:
-        """Return the slots, with those emptied whose element is also in `others`."""
+        """Return the set difference as slots. A slot is empty if its element is also in `others`."""
         result = []
         for slot in slots:
             is_shared = or_(*(and_(other.present, self.element.equal(slot.value, other.value)) for other in others))

@@ -69,7 +69,7 @@ def spellings(kind, value):
 
 
 def some_values(kind):
-    """Return distinct values of a type. Those of the bag cannot be listed."""
+    """Return distinct values of a type. A bag type cannot list its values, so they are written out."""
     if kind.is_enumerable:
         return list(itertools.islice(kind.values(), 40))
     return [kind.check(items) for items in ([], [0], [0, 1], [1, 1])]

@@ -141,7 +141,7 @@ def int_bounds(kind: Type) -> tuple[int, int]:
 
 
 def set_type_for(element: Type, capacity: int) -> SetType:
-    """Return a bitset type if `element` has few enough values to list, or else a set type with `capacity` slots."""
+    """Return a bitset type if `element` is ordered and has few values, or else a set type with `capacity` slots."""
     if element.is_parametric or (element.is_ordered and element.cardinality <= MAX_BITSET_SIZE):
         return SetType(element)
     return SetType(element, capacity=capacity)

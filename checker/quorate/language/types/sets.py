@@ -65,7 +65,7 @@ class SetType(Type):
     def rank(self, value: Any) -> int:
         if self.capacity is None:
             return sum(1 << self.element.rank(item) for item in value)
-        # Each element skips the sets that agree on the higher elements and otherwise have only lower ones.
+        # Count the smaller sets. Each shares this set's elements above some element, and has only lower ones besides.
         ranks = sorted(map(self.element.rank, value), reverse=True)
         return sum(_count_subsets(rank, self.capacity - used) for used, rank in enumerate(ranks))
 
