@@ -18,7 +18,9 @@ import z3
 from quorate.analyses.prove.parameterized.values import (
     ELEMENT_SUFFIX,
     canonical_vars,
+    exists,
     for_all,
+    for_all_matching,
     free_variables,
     fresh_var,
     subterms,
@@ -101,8 +103,7 @@ def for_all_offsets(index: Any, last: Any, body: BoolTerm) -> BoolTerm | None:
     """
     if isinstance(body, bool):
         return None
-    arguments = (argument for term in subterms(body) if _is_uninterpreted(term) for argument in term.children())
-    sums = [term for term in arguments if z3.is_add(term) and _offset_of(term, index) is not None]
+    sums = _offset_subscripts(body, index)
     if not sums:
         return None
     # If every subscript has an offset, quantify over one of the sums instead.
@@ -118,6 +119,50 @@ def for_all_offsets(index: Any, last: Any, body: BoolTerm) -> BoolTerm | None:
             quantified = z3.ForAll([bound], z3.substitute(claim, (variable, bound)), patterns=patterns)
             return z3.And(quantified, z3.substitute(body, (index, last)))
     return None
+
+
+def add_shifted_copies(formula: Any, positive: bool = True) -> Any:
+    """Return an equivalent formula in which each "for all k" that reads `queue[k + 1]` has a copy that quantifies over
+    `j = k + 1`. `positive` is the polarity of `formula`.
+
+    After `queue.pop(0)`, a claim about the new queue reads the old one at `k + 1`. E-matching cannot solve `k + 1 == j`
+    for `k`, so only the copy applies to a known element `queue[j]`.
+    """
+    if z3.is_not(formula) or z3.is_and(formula) or z3.is_or(formula):
+        polarity = positive != z3.is_not(formula)
+        return formula.decl()(*(add_shifted_copies(child, polarity) for child in formula.children()))
+    if not z3.is_quantifier(formula) or formula.num_patterns():
+        return formula
+    variables = [fresh_var("bound", formula.var_sort(i)) for i in range(formula.num_vars())]
+    old_body = z3.substitute_vars(formula.body(), *reversed(variables))
+    body = add_shifted_copies(old_body, positive)
+    if not body.eq(old_body):
+        formula = (exists if formula.is_exists() else for_all)(variables, body)
+    if formula.is_exists() == positive or len(variables) > 1:
+        return formula
+    copies = list(_shifted_copies(variables[0], body if positive else z3.Not(body)))
+    if not copies:
+        return formula
+    return z3.And(formula, *copies) if positive else z3.Or(formula, *map(z3.Not, copies))
+
+
+def _shifted_copies(index: Any, body: Any) -> Iterator[Any]:
+    """Yield a formula that is equivalent to "for all `index`, `body`" for each subscript `index + offset`."""
+    shifted = fresh_var("place", index.sort())
+    for total in _offset_subscripts(body, index):
+        offset = _offset_of(total, index)
+        # The offset may belong to an inner quantifier, outside of which it has no meaning.
+        if any(map(z3.is_var, subterms(offset))):
+            continue
+        claim = z3.substitute(body, (total, shifted), (index, shifted - offset))
+        if patterns := [[term] for term in subterms(claim) if is_plain_read(term, shifted)]:
+            yield for_all_matching(patterns, [shifted], claim)
+
+
+def _offset_subscripts(body: Any, index: Any) -> list[Any]:
+    """Return the arguments of uninterpreted functions that add an offset to `index`."""
+    arguments = (argument for term in subterms(body) if _is_uninterpreted(term) for argument in term.children())
+    return [term for term in arguments if z3.is_add(term) and _offset_of(term, index) is not None]
 
 
 def _offset_of(total: Any, index: Any) -> Any | None:

@@ -139,16 +139,17 @@ class ParameterizedSolver(ModelFormulas):
             preserved = and_(preserved, not_(part.fact_fails))
         if query.goal in assumed and to_z3_bool(preserved).eq(to_z3_bool(assumed[query.goal])):
             return QueryAnswer("yes", time.perf_counter() - start, core=(query.goal,))
-        violated = not_(preserved)
+        claims = [transition.enabled, not_(preserved)]
         if query.spare:
-            return self._refute_with_spare([transition.enabled, violated], assumed, query, start)
+            return self._refute_with_spare(claims, assumed, query, start)
         has_full_budget = self._nominal_seconds(query) >= MAX_SECONDS
         for budget, strategy in itertools.product(ROUND_BUDGETS if has_full_budget else (1.0,), query.strategies):
             attempt = dataclasses.replace(query, strategies=(strategy,))
-            answer = self._refute_with_retries([transition.enabled, violated], assumed, attempt, start, budget)
+            answer = self._refute_with_retries(claims, assumed, attempt, start, budget)
             if answer.status == "yes":
                 break
-        return self._retry_with_counts(answer, [transition.enabled, violated], assumed, query, start)
+        answer = self._retry_with_shifts(answer, claims, assumed, query, start)
+        return self._retry_with_counts(answer, claims, assumed, query, start)
 
     def _refute_with_spare(
         self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float
@@ -162,6 +163,19 @@ class ParameterizedSolver(ModelFormulas):
             if answer.status == "yes":
                 return answer
         return self._refute(claims, {**assumed, **spare}, query, start, share=ROUND_BUDGETS[0])
+
+    def _retry_with_shifts(
+        self, answer: QueryAnswer, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float
+    ) -> QueryAnswer:
+        """Unless `answer` refutes `claims`, try again with triggers for sequences whose elements the step has moved."""
+        if answer.status == "yes":
+            return answer
+        enabled, violated = map(to_z3_bool, claims)
+        shifted = instantiation_hints.add_shifted_copies(violated)
+        if shifted.eq(violated):
+            return answer
+        retry = self._refute([enabled, shifted], assumed, query, start, quick=True)
+        return retry if retry.status == "yes" else dataclasses.replace(answer, seconds=retry.seconds)
 
     def _retry_with_counts(
         self,
