@@ -49,3 +49,11 @@ def test_e_matching_finds_an_element_after_the_head_is_removed():
 def test_formula_without_offsets_is_unchanged():
     formula = z3.Not(z3.And(LENGTH > 0, z3.Exists([K], z3.And(K >= 0, QUEUE(K) == ITEM + 1))))
     assert add_shifted_copies(formula).eq(formula)
+
+
+def test_shared_subformulas_are_rewritten_once():
+    formula = IN_TAIL
+    # As a tree, this formula has 2**60 leaves.
+    for level in range(60):
+        formula = z3.Or(z3.And(formula, level < LENGTH), z3.And(z3.Not(formula), level < ITEM))
+    assert not add_shifted_copies(formula).eq(formula)

@@ -121,29 +121,35 @@ def for_all_offsets(index: Any, last: Any, body: BoolTerm) -> BoolTerm | None:
     return None
 
 
-def add_shifted_copies(formula: Any, positive: bool = True) -> Any:
+def add_shifted_copies(formula: Any) -> Any:
     """Return an equivalent formula in which each "for all k" that reads `queue[k + 1]` has a copy that quantifies over
-    `j = k + 1`. `positive` is the polarity of `formula`.
+    `j = k + 1`.
 
     After `queue.pop(0)`, a claim about the new queue reads the old one at `k + 1`. E-matching cannot solve `k + 1 == j`
     for `k`, so only the copy applies to a known element `queue[j]`.
     """
-    if z3.is_not(formula) or z3.is_and(formula) or z3.is_or(formula):
-        polarity = positive != z3.is_not(formula)
-        return formula.decl()(*(add_shifted_copies(child, polarity) for child in formula.children()))
-    if not z3.is_quantifier(formula) or formula.num_patterns():
-        return formula
-    variables = [fresh_var("bound", formula.var_sort(i)) for i in range(formula.num_vars())]
-    old_body = z3.substitute_vars(formula.body(), *reversed(variables))
-    body = add_shifted_copies(old_body, positive)
-    if not body.eq(old_body):
-        formula = (exists if formula.is_exists() else for_all)(variables, body)
-    if formula.is_exists() == positive or len(variables) > 1:
-        return formula
-    copies = list(_shifted_copies(variables[0], body if positive else z3.Not(body)))
-    if not copies:
-        return formula
-    return z3.And(formula, *copies) if positive else z3.Or(formula, *map(z3.Not, copies))
+
+    # Subformulas are shared, so a walk without a cache can take exponential time.
+    @functools.cache
+    def rewrite(part: Any, positive: bool) -> Any:
+        if z3.is_not(part) or z3.is_and(part) or z3.is_or(part):
+            polarity = positive != z3.is_not(part)
+            return part.decl()(*(rewrite(child, polarity) for child in part.children()))
+        if not z3.is_quantifier(part) or part.num_patterns():
+            return part
+        variables = [fresh_var("bound", part.var_sort(i)) for i in range(part.num_vars())]
+        old_body = z3.substitute_vars(part.body(), *reversed(variables))
+        body = rewrite(old_body, positive)
+        if not body.eq(old_body):
+            part = (exists if part.is_exists() else for_all)(variables, body)
+        if part.is_exists() == positive or len(variables) > 1:
+            return part
+        copies = list(_shifted_copies(variables[0], body if positive else z3.Not(body)))
+        if not copies:
+            return part
+        return z3.And(part, *copies) if positive else z3.Or(part, *map(z3.Not, copies))
+
+    return rewrite(formula, True)
 
 
 def _shifted_copies(index: Any, body: Any) -> Iterator[Any]:
