@@ -23,9 +23,9 @@ from quorate.analyses.disk_search.task_runner import TaskRunner
 from quorate.analyses.disk_search.tasks import (
     ExpandTaskResult,
     MergeTaskResult,
-    StateFinding,
     StateSegment,
     expand_blocks,
+    first_findings,
     merge_range,
     write_segment,
 )
@@ -33,6 +33,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress
+from quorate.host.deadline import Deadline
 from quorate.search.batches import combine_counters
 from quorate.search.bfs import LONG_SEARCH_SECONDS, PROGRESS_SECONDS, Violation
 from quorate.search.initial_states import InitialStates
@@ -74,7 +75,10 @@ class ExternalBFS(StoredLevels):
         self.level_counts = [0, 0, 0, 0]
 
     def run(self) -> None:
-        """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError."""
+        """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError, or
+        UsageError if an earlier release stored a wrong result."""
+        if self.folder.revalidate_from is not None:
+            self._revalidate(self.folder.revalidate_from)
         try:
             while not self.checkpoint.is_over:
                 self._check_limits()
@@ -91,6 +95,35 @@ class ExternalBFS(StoredLevels):
             self.level_counts = [0, 0, 0, 0]
             self.folder.remove_orphans(self.checkpoint)
             self._save_checkpoint()
+
+    def _revalidate(self, first_level: int) -> None:
+        """Check the levels that an earlier release stored. Like the search, this can resume after any level."""
+        # Few searches get here, so the module is imported lazily.
+        from quorate.analyses.disk_search.revalidation import revalidate_level, revalidate_symmetry
+
+        try:
+            if first_level == 0:
+                revalidate_symmetry(self, Deadline(None, self.interrupted))
+            for level in range(first_level, len(self.checkpoint.levels)):
+                self._check_limits()
+                self._optimize_if_long()
+                revalidate_level(self, level)
+                if time.perf_counter() - self.checkpointed_at >= CHECKPOINT_SECONDS:
+                    self.folder.record_revalidation(next_level=level + 1)
+                    self.checkpointed_at = time.perf_counter()
+        except BaseException:
+            # The stored findings may be wrong, so the result omits them. They remain in the folder.
+            self.checkpoint = replace(self.checkpoint, violations=[], witnesses={})
+            raise
+        self.folder.record_revalidation(next_level=None)
+
+    def _optimize_if_long(self) -> None:
+        """Switch to optimized machine code once the search has run long enough to pay for compiling it."""
+        if self.config.quick and time.process_time() - self.cpu_start >= LONG_SEARCH_SECONDS:
+            self.on_long_search()
+            if self.kernel.can_optimize_within(self.limits.time_left(time.perf_counter() - self.began)):
+                self.config = replace(self.config, quick=False)
+                get_engine(self.config)
 
     def _save_checkpoint(self) -> None:
         self.checkpoint.seconds = self.seconds_before + time.perf_counter() - self.began
@@ -112,11 +145,7 @@ class ExternalBFS(StoredLevels):
         last, depth = self.checkpoint, self.limits.max_depth
         if depth is not None and len(last.levels) >= depth:
             raise StopAtLimit(LimitReached("depth", depth))
-        if self.config.quick and time.process_time() - self.cpu_start >= LONG_SEARCH_SECONDS:
-            self.on_long_search()
-            if self.kernel.can_optimize_within(self.limits.time_left(time.perf_counter() - self.began)):
-                self.config = replace(self.config, quick=False)
-                get_engine(self.config)
+        self._optimize_if_long()
         deadlock = self.config.deadlock and not any(finding.what.kind == "deadlock" for _, finding in last.violations)
         config = replace(self.config, deadlock=deadlock)
         calls = [(expand_blocks, config, *blocks) for blocks in split_level(last.levels[-1])]
@@ -146,7 +175,8 @@ class ExternalBFS(StoredLevels):
         variation = [reduce(or_, bits) for bits in zip(last.variation, *(r.varying_bits for r in filled), strict=True)]
         for segment in segments:
             variation = list(map(or_, variation, map(xor, segment.first, reference)))
-        level, findings = len(last.levels), _first_findings(results)
+        level = len(last.levels)
+        findings = first_findings(result.findings for result in results)
         reached = {number: f for number, f in findings.items() if self._is_witness(f.what)}
         violated = sorted((f for number, f in findings.items() if number not in reached), key=lambda f: f.state)
         if not self.keep_going:
@@ -222,7 +252,9 @@ class ExternalBFS(StoredLevels):
             raise KeyboardInterrupt
         self.folder.require_free_space()
         counted = 0 if self.canonicalizer is None else self.count
-        self.limits.enforce(self.symmetry.kept + self.level_counts[3], counted, now - self.began)
+        # Revalidation adds no states, so their limit does not apply to it.
+        stored = self.symmetry.kept + self.level_counts[3] if self.folder.revalidate_from is None else 0
+        self.limits.enforce(stored, counted, now - self.began)
         if self.on_progress is not None and now - self.reported >= PROGRESS_SECONDS:
             self.reported = now
             self.on_progress(self.progress(now - self.began))
@@ -242,13 +274,3 @@ class ExternalBFS(StoredLevels):
             disk_bytes=used,
             disk_free=free,
         )
-
-
-def _first_findings(results: list[MergeTaskResult]) -> dict[int, StateFinding]:
-    """Return the first violation, fault or witness of each property, by property number."""
-    first: dict[int, StateFinding] = {}
-    for result in results:
-        for finding in result.findings:
-            assert finding.what.property is not None
-            first.setdefault(finding.what.property, finding)
-    return first

@@ -1,7 +1,7 @@
 """The directory of a disk search: its metadata, checkpoint and state files.
 
-`search.json` holds the format version, the resume key and the symmetric node types. `levels.json` holds the latest
-`Checkpoint`. The other files hold states.
+`search.json` holds the format version, the resume key, the symmetric node types and the progress of revalidation.
+`levels.json` holds the latest `Checkpoint`. The other files hold states.
 """
 
 from __future__ import annotations
@@ -23,8 +23,10 @@ from quorate.compiler.fingerprint import Fingerprinter
 from quorate.data.errors import QuorateError, UsageError
 from quorate.host.files import discard_file, replace_file, sync_to_disk
 
-FORMAT_VERSION = 4
+FORMAT_VERSION = 5
 """The current format. `format_1` (which stored no version number) and `old_fingerprints` read the older ones."""
+UNVALIDATED_FORMAT = 4
+"""The format to which older searches are migrated. It differs from format 5 only in that it needs `revalidation`."""
 ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
 METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
 _DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
@@ -83,12 +85,12 @@ class SearchDirectory:
             self._require_resumable(legacy.describe_mismatch(), resume)
             if (checkpoint := legacy.read_checkpoint()) is not None:
                 self.write_json(CHECKPOINT_FILE, checkpoint)
-            meta = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": legacy.read_symmetric_types()}
+            meta = {"format": UNVALIDATED_FORMAT, **self.resume_key, "symmetric": legacy.read_symmetric_types()}
             self.write_json(METADATA_FILE, meta)
             legacy.remove_legacy_files()
         elif version in OLD_FINGERPRINTS:
             self._require_resumable(self._describe_old_mismatch(meta, version), resume)
-            meta = {**meta, **self.resume_key, "format": FORMAT_VERSION}
+            meta = {**meta, **self.resume_key, "format": UNVALIDATED_FORMAT}
             self.write_json(METADATA_FILE, meta)
         self._require_resumable(describe_mismatch(meta, self.resume_key), resume)
         return meta
@@ -117,7 +119,23 @@ class SearchDirectory:
 
     def write_metadata(self, symmetric: list[str]) -> None:
         """Record the resume key and the symmetric node types of a new search."""
-        self.metadata = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": symmetric}
+        self.metadata = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": symmetric, "revalidate_from": None}
+        self.write_json(METADATA_FILE, self.metadata)
+
+    @property
+    def revalidate_from(self) -> int | None:
+        """The first level that needs revalidation, or None if the whole search is valid."""
+        if self.metadata is None:
+            return None
+        if self.metadata["format"] == UNVALIDATED_FORMAT:
+            return 0
+        level: int | None = self.metadata["revalidate_from"]
+        return level
+
+    def record_revalidation(self, *, next_level: int | None) -> None:
+        """Set `revalidate_from`. The new format number prevents an earlier release from adding levels."""
+        assert self.metadata is not None
+        self.metadata = {**self.metadata, "format": FORMAT_VERSION, "revalidate_from": next_level}
         self.write_json(METADATA_FILE, self.metadata)
 
     def load_checkpoint(self) -> Checkpoint | None:

@@ -7,7 +7,7 @@ removes visited states. Tasks can run on any worker, in any order, and again if 
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -174,7 +174,7 @@ def merge_range(
                 states = file.subtract_from(states)
     if not len(states):
         return MergeTaskResult(None, [], [], [])
-    coverage, findings = _check_states(engine, states, watched)
+    coverage, findings = check_states(engine, states, watched)
     profiles = engine.profiler.profile(states) if len(profiles) and len(states) < count else profiles
     segment = write_segment(config, name, states, engine, engine.represented_count(states), profiles)
     return MergeTaskResult(segment, coverage, findings, arrays.varying_bits(states))
@@ -185,7 +185,7 @@ def _read_count_and_profiles(path: Path, arrays: ArrayOps) -> tuple[int, Profile
         return file.count, file.profiles
 
 
-def _check_states(
+def check_states(
     engine: TaskEngine, states: StateArray, watched: Sequence[int]
 ) -> tuple[list[int], list[StateFinding]]:
     """Return the coverage words and the first violation, fault or witness of each `watched` property."""
@@ -203,6 +203,16 @@ def _check_states(
             kind: ViolationKind = "invariant" if fault is None else "fault"
             findings.append(StateFinding(state_at(states, index), Violation(kind, 0, number, site=fault)))
     return list(coverage), findings
+
+
+def first_findings(by_task: Iterable[list[StateFinding]]) -> dict[int, StateFinding]:
+    """Return the first violation, fault or witness of each property, by property number."""
+    first: dict[int, StateFinding] = {}
+    for findings in by_task:
+        for finding in findings:
+            assert finding.what.property is not None
+            first.setdefault(finding.what.property, finding)
+    return first
 
 
 # -- trace reconstruction

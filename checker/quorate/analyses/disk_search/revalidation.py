@@ -1,0 +1,101 @@
+"""Revalidation of a search that was stored before version 1.2.0.
+
+Those releases missed some runtime errors, and accepted some asymmetric loops as symmetric. The resume key describes the
+model's source, so it does not show this. Only the stored states show whether such an error occurs: most transactions
+contain a statement that could raise one.
+"""
+
+from __future__ import annotations
+
+from quorate.analyses.disk_search.results import StoredLevels, split_level
+from quorate.analyses.disk_search.state_files import StateFileReader
+from quorate.analyses.disk_search.task_kernel import ArrayExpander, TaskConfig, get_engine
+from quorate.analyses.disk_search.tasks import StateFinding, StateSegment, check_states, first_findings
+from quorate.codegen.kernel_abi import ExpansionStop
+from quorate.data.errors import UsageError
+from quorate.data.property_kinds import ViolationKind
+from quorate.host.deadline import Deadline
+from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
+from quorate.search.symmetry.static_check import find_asymmetries
+
+
+def revalidate_symmetry(search: StoredLevels, deadline: Deadline) -> None:
+    """Raise UsageError unless the model is provably symmetric in the node types that the search has permuted."""
+    if not search.config.symmetric:
+        return
+    system = search.kernel.system
+    asymmetries = find_asymmetries(system)
+    suspects = {node: asymmetries[node] for node in search.config.symmetric}
+    unproved = recheck_asymmetries(system, search.symmetry_finder.cache_dir, suspects, deadline)
+    for node, parts in unproved.items():
+        for part in parts:
+            raise _refusal(
+                search, f"it used symmetry reduction, but {part.name} may be asymmetric in {node.describe()}"
+            )
+
+
+def revalidate_level(search: StoredLevels, level: int) -> None:
+    """Raise UsageError if a property or a step fails on a stored level, and the search did not record it."""
+    checkpoint = search.checkpoint
+    blocks = split_level(checkpoint.levels[level])
+
+    # The search stopped evaluating a property after the level that decided it.
+    decisions = _recorded_decisions(search)
+    undecided = [number for number, (decided_at, _) in decisions.items() if decided_at >= level]
+    watched = [*checkpoint.watched, *undecided]
+    results = search.runner.run_all([(_check_blocks, search.config, *block, watched) for block in blocks])
+    for number, finding in first_findings(results).items():
+        if decisions.get(number) != (level, finding.what.kind):
+            name = search.kernel.system.properties[number].name
+            raise _refusal(search, f"the earlier release evaluated {name} incorrectly at depth {level + 1}")
+
+    is_frontier = level == len(checkpoint.levels) - 1 and checkpoint.expanded < search.count
+    if is_frontier:
+        return
+    if any(search.runner.run_all([(_has_failing_step, search.config, *block) for block in blocks])):
+        raise _refusal(search, f"the earlier release missed a failing step at depth {level + 1}")
+
+
+def _recorded_decisions(search: StoredLevels) -> dict[int, tuple[int, ViolationKind]]:
+    """Map each state property with a stored witness, violation or fault to the level and kind of that finding."""
+    decisions: dict[int, tuple[int, ViolationKind]] = {}
+    for number, (level, _) in search.checkpoint.witnesses.items():
+        # The kernel reports a witness as a violation of the negated property.
+        decisions[number] = (level, "invariant")
+    for level, finding in search.checkpoint.violations:
+        violated = finding.what.property
+        if violated is not None and search.kernel.check[violated] is not None:
+            decisions[violated] = (level, finding.what.kind)
+    return decisions
+
+
+def _check_blocks(
+    config: TaskConfig, segment: StateSegment, begin: int, end: int, watched: list[int]
+) -> list[StateFinding]:
+    """Return the first violation, fault or witness of each `watched` property in each of the given blocks."""
+    engine = get_engine(config)
+    findings = []
+    with StateFileReader(config.folder / segment.name, engine.arrays) as file:
+        for number in range(begin, end):
+            _, in_block = check_states(engine, file.read_block(number, segment.blocks), watched)
+            findings += in_block
+    return findings
+
+
+def _has_failing_step(config: TaskConfig, segment: StateSegment, begin: int, end: int) -> bool:
+    """Return True if a step from a state in the given blocks fails or violates a step invariant."""
+    engine = get_engine(config)
+    expander = ArrayExpander(engine)
+    with StateFileReader(config.folder / segment.name, engine.arrays) as file:
+        for number in range(begin, end):
+            batches = expander.successor_batches(file.read_block(number, segment.blocks), reset_filter=False)
+            if any(batch.finding != ExpansionStop.NONE for batch in batches):
+                return True
+    return False
+
+
+def _refusal(search: StoredLevels, reason: str) -> UsageError:
+    return UsageError(
+        f"--store {search.folder.path}: this search began before an upgrade and cannot continue: {reason}",
+        hint="name a new folder",
+    )
