@@ -59,7 +59,9 @@ class TestOptions:
     workers: str | None = option(
         "--workers", "Checks to run in parallel.  [default: one per CPU]", metavar="N", rerun=False
     )
-    max_time: str | None = max_time_option("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
+    max_time: str | None = max_time_option(
+        "Stop each search or proof after TIME (90, 90s, 5m, 1h), unless its check sets max_time."
+    )
     folder: Path | None = folder_option()
     format: SuiteFormat = report_format(SuiteFormat)
     quiet: bool = quiet_option()

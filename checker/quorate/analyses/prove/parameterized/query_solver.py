@@ -246,7 +246,7 @@ class ParameterizedSolver(ModelFormulas):
                     is_unassigned = and_(step.enabled, not_(self.theory.encoding(kind).equal(value, other)))
                     if self._rule_out(is_unassigned, {}, set(), query, time.perf_counter()).status != "yes":
                         yield PossibleFailure(name, "unassigned", in_history=self.model._declared[variable]._is_history)
-            # A constraint's sites are numbered in another system than those of an `@init` method.
+            # Constraints and `@init` methods are compiled separately, so their site numbers are unrelated.
             for system, failures in ((self.inits, step.failures), (self.system, self._constraint_failures(step))):
                 for site, fails in group_by_site(failures).items():
                     if self._rule_out(fails, {}, set(), query, time.perf_counter()).status != "yes":
