@@ -31,7 +31,7 @@ REFUSED = {
 
 def unpack(name, folder):
     """Extract the search that 1.1.0 stored into `folder`, and return its model."""
-    with tarfile.open(STORED / "searches.tar.xz") as archive:
+    with tarfile.open(STORED / "stored.tar.xz") as archive:
         for member in archive:
             path = Path(member.name)
             if path.parent.name == name:

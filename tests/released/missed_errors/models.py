@@ -1,6 +1,6 @@
 """Models that version 1.1.0 searched incorrectly, and correct ones with the same constructs.
 
-Version 1.1.0 wrote each folder of `searches.tar.xz`, with `quorate check models.py:NAME --no-z3 --store NAME`.
+Version 1.1.0 wrote each folder of `stored.tar.xz`, with `quorate check models.py:NAME --no-z3 --store NAME`.
 """
 
 from quorate import (
