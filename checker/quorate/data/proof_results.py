@@ -16,7 +16,8 @@ from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
 from quorate.data.renderer_hook import Renderable
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
 from quorate.data.trace import Data
-from quorate.data.verdict import Verdict, exit_code
+from quorate.data.validation import Mistranslation, ValidationCoverage
+from quorate.data.verdict import Proof, Verdict, exit_code
 
 
 @dataclass(frozen=True)
@@ -99,6 +100,8 @@ class ProofResult(Renderable):
     liveness: tuple[LivenessOutcome, ...] = ()
     """The outcome of each liveness property that was attempted."""
     incomplete_uses: tuple[IncompleteUses, ...] = ()
+    mistranslation: Mistranslation | None = None
+    """The fault in Quorate's encoding for which a parameterized proof was withdrawn."""
 
     @property
     def missing(self) -> tuple[str, ...]:
@@ -108,8 +111,19 @@ class ProofResult(Renderable):
     @property
     def uncompared(self) -> tuple[str, ...]:
         """The live actions whose encoding the validation of some proof could not compare with Python."""
+        return tuple(dict.fromkeys(name for proof in self._proofs() for name in proof.uncompared))
+
+    @property
+    def validation(self) -> ValidationCoverage:
+        """The actions and properties that the validation of some proof covered only in part."""
+        coverage = ValidationCoverage()
+        for proof in self._proofs():
+            coverage |= proof.validation
+        return coverage
+
+    def _proofs(self) -> list[Proof]:
         proofs = [*(item.proof for item in self.properties), *(item.proof for item in self.liveness)]
-        return tuple(dict.fromkeys(name for proof in proofs if proof is not None for name in proof.uncompared))
+        return [proof for proof in proofs if proof is not None]
 
     @property
     def exit_code(self) -> Exit:

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
+STEPS_PER_POLL = 256
+
 
 class DeadlineExceeded(Exception):  # noqa: N818 - an outcome, not an error
     """The exception that cancels work when its `Deadline` expires."""
@@ -52,6 +54,22 @@ class Deadline:
             yield
         finally:
             _ACTIVE_DEADLINE.reset(token)
+
+
+class WorkLimit(Deadline):
+    """A deadline that expires after `steps` checks, and so at the same point on every machine."""
+
+    def __init__(self, steps: int, interrupted: Callable[[], bool] = lambda: False) -> None:
+        super().__init__(None, interrupted)
+        self.steps_left = steps
+
+    def check(self) -> None:
+        self.steps_left -= 1
+        if self.steps_left < 0:
+            raise DeadlineExceeded
+        # A step is much shorter than a call of `interrupted` may be.
+        if self.steps_left % STEPS_PER_POLL == 0:
+            super().check()
 
 
 _ACTIVE_DEADLINE: ContextVar[Deadline | None] = ContextVar("deadline", default=None)

@@ -32,6 +32,8 @@ class SymbolicStep:
     faults: list[tuple[int, BoolTerm]]
     pruned: BoolTerm
     choices: list[Value]
+    well_typed: BoolTerm = True
+    """The condition that the `choices` are values of their types."""
 
 
 class SymbolicExecutor(SymbolicEvaluator):
@@ -184,11 +186,18 @@ class SymbolicExecutor(SymbolicEvaluator):
                 raise CannotEncode(f"unsupported update `{node.operator}` of {kind.describe()}")
 
 
-def encode_action(system: ir.System, index: int, before: list[Value], prefix: str) -> SymbolicStep:
+def encode_action(
+    system: ir.System,
+    index: int,
+    before: list[Value],
+    prefix: str,
+    *,
+    make_executor: Callable[[ir.System, Sequence[list[Value]]], SymbolicExecutor] = SymbolicExecutor,
+) -> SymbolicStep:
     """Execute an action symbolically, naming its arguments' z3 constants with `prefix`. Raises CannotEncode."""
     action = system.actions[index]
     symbols = SymbolFactory(prefix)
-    executor = SymbolicExecutor(system, [list(before), before])
+    executor = make_executor(system, [list(before), before])
     choices, in_domain = [], []
     for position, choice in enumerate(action.choices):
         value = symbols.fresh_value(choice.domain.type, choice.name)
@@ -213,6 +222,7 @@ def encode_action(system: ir.System, index: int, before: list[Value], prefix: st
         [(site, and_(guard, condition)) for site, condition in executor.faults],
         and_(guard, executor.pruned),
         choices,
+        and_(*symbols.constraints),
     )
 
 

@@ -13,9 +13,10 @@ from quorate.analyses.prove.parameterized.prover import ParameterizedResult
 from quorate.compiler.build import ModelBuild
 from quorate.data.obligations import CompleteSearch, Diagnosis
 from quorate.data.proof_results import ProofResult
+from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.reasons.parameterized import ProofGap
 from quorate.data.results import PropertyResult, PropertyResults
-from quorate.data.verdict import Proved, Verdict
+from quorate.data.verdict import Inconclusive, Proof, Proved, Verdict
 from quorate.language.properties.base import Property
 
 
@@ -29,6 +30,14 @@ class InstanceProof:
     gaps: tuple[ProofGap, ...] = ()
     failed: FailedProof | None = None
     complete_search: CompleteSearch | None = None
+
+    def without_proofs(self, why: InconclusiveReason) -> InstanceProof:
+        """Return only the goals, none of them proved. A violation stands, because Python has replayed it."""
+        goals = list(self.goals)
+        for position, goal in enumerate(goals):
+            if isinstance(goal.verdict, Proved):
+                goals[position] = dataclasses.replace(goal, verdict=Inconclusive(why), proof=Proof("unknown", why=why))
+        return InstanceProof(tuple(goals))
 
 
 @dataclass(frozen=True)
@@ -69,6 +78,7 @@ class ProofAttempt:
             sizes=tuple(name for name in unbounded if name in node_count_parameters(model)),
             tried=general.parameters if len(general.goals) < len(goals) else (),
             refused=general.unsupported,
+            mistranslation=general.mistranslation,
             gaps=general.gaps,
             incomplete_uses=general.incomplete_uses,
             instance_gaps=self.instance.gaps,

@@ -41,7 +41,14 @@ class LemmaNotEncodable:
     message: str
 
 
-ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved | LemmaNotEncodable
+@dataclass(frozen=True)
+class NotValidated:
+    """An inductive property whose proof does not count, because its validation was interrupted or ran out of time."""
+
+    property: str
+
+
+ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved | LemmaNotEncodable | NotValidated
 
 
 def describe_proof_gap(gap: ProofGap) -> str:
@@ -54,6 +61,8 @@ def describe_proof_gap(gap: ProofGap) -> str:
             return f"{name} after {action} (relies on the unproved {join_names(lemmas)})"
         case LemmaNotEncodable(name, message):
             return f"{name} ({message})"
+        case NotValidated(name):
+            return f"{name} (inductive, but the validation of its encoding was stopped)"
         case _:
             assert_never(gap)
 

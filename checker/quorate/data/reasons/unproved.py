@@ -44,6 +44,13 @@ class NotEncodable:
     what: str
 
 
+@dataclass(frozen=True)
+class Mistranslated:
+    """A proof that was withdrawn, because validation found the encoding of `subject` to be wrong."""
+
+    subject: str
+
+
 class NumberMayOverflow(Fieldless):
     """A step in which z3 found that an integer may exceed the range that the compiled search supports."""
 
@@ -106,6 +113,7 @@ UnprovedReason: TypeAlias = (
     | SolverDied
     | SolverGaveUp
     | NotEncodable
+    | Mistranslated
     | NumberMayOverflow
     | PossibleCti
     | OtherStepNotInductive
@@ -137,6 +145,8 @@ def describe_reason(reason: UnprovedReason) -> str:
             return f"z3 gave up: {text}"
         case NotEncodable(message):
             return message
+        case Mistranslated(subject):
+            return f"the proof is withdrawn, because Quorate mistranslates {subject}"
         case NumberMayOverflow():
             return "an integer may exceed 2**61"
         case PossibleCti():

@@ -8,6 +8,7 @@ from pathlib import Path
 from quorate.data.errors import Span, join_names
 from quorate.data.proof_results import ProofBound, ProofResult, SkippedProperty
 from quorate.data.proof_scope import ProofScope
+from quorate_reports.commands.prove.validation import validation_remarks
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 
@@ -26,10 +27,10 @@ FAILURE_DESCRIPTIONS = {
 PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement", "invariant": "linearizability"}
 
 
-def write_assumptions(page: TextPage, result: ProofResult) -> None:
+def write_assumptions(page: TextPage, result: ProofResult, *, verbose: bool = False) -> None:
     """Write the scope and bounds of a proof, and the failures and properties that it does not cover."""
     lines = (*_scope_lines(result.scope), *_bound_lines(result.bounds), *_failure_lines(result))
-    for line in (*lines, *proof_remarks(result), *skipped_property_lines(result.skipped)):
+    for line in (*lines, *proof_remarks(result, verbose=verbose), *skipped_property_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
 
 
@@ -42,12 +43,11 @@ def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
     return [f"Skipped, use `quorate check`: {names}"] if groups else []
 
 
-def proof_remarks(result: ProofResult, *, with_uses: bool = True) -> Iterator[str]:
-    """Yield the `uses` to add, and the live actions whose encoding was not compared with Python."""
+def proof_remarks(result: ProofResult, *, with_uses: bool = True, verbose: bool = False) -> Iterator[str]:
+    """Yield the `uses` to add, and the findings of translation validation."""
     if with_uses:
         yield from map(str, result.incomplete_uses)
-    if result.uncompared:
-        yield f"Validation found no step to compare with Python for {join_names(result.uncompared)}"
+    yield from validation_remarks(result, verbose=verbose)
 
 
 def _scope_lines(scope: ProofScope) -> Iterator[str]:

@@ -121,6 +121,12 @@ class ProveOptions:
     faults: FaultBudgets | None = faults_option()
     folder: Path | None = folder_option()
     format: TextOrJson = report_format()
+    verbose: bool = option(
+        "-v --verbose",
+        "List the actions and properties that validation covered only in part.",
+        default=False,
+        rerun=False,
+    )
     quiet: bool = quiet_option()
 
     @property
@@ -214,7 +220,7 @@ class ProveCommand:
         elif self.options.quiet:
             write_proof_headline(self.page, result)
         else:
-            write_proof(self.page, result, reproduce=reproduce, files=files)
+            write_proof(self.page, result, reproduce=reproduce, files=files, verbose=self.options.verbose)
         self._save_lemmas(instance, result.found)
         return result.exit_code
 

@@ -32,6 +32,7 @@ from quorate.data.verdict import (
 from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, write_diagnosis
 from quorate_reports.commands.prove.liveness import write_liveness
+from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope
@@ -62,14 +63,18 @@ def proof_to_text(result: ProofResult, *, reproduce: str = "", files: Sequence[P
     return page.text()
 
 
-def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", files: Sequence[Path] = ()) -> None:
+def write_proof(
+    page: TextPage, result: ProofResult, *, reproduce: str = "", files: Sequence[Path] = (), verbose: bool = False
+) -> None:
     """Write a full proof report, starting with the verdict and ending with the command that reproduces it."""
     result = with_step_labels(result, result.step_labels)
     write_proof_headline(page, result)
     free = result.scope.names if is_fully_parameterized(result) else ()
     if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
         page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
-    if result.tried and not isinstance(result.verdict, Violated):
+    if result.mistranslation is not None:
+        page.line((printable(describe_mistranslation(result.mistranslation)), WARN), indent=2, hang=2)
+    elif result.tried and not isinstance(result.verdict, Violated):
         if result.scope.free and not isinstance(result.verdict, Proved):
             page.line(
                 (f"proved {format_scope(result.scope)}: {join_names(generalized_properties(result))}", DIM),
@@ -83,7 +88,7 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
         _write_gaps(page, "first failure at this size", result.instance_gaps)
     if result.complete_search is not None and not isinstance(result.verdict, Violated):
         page.line(describe_complete_search(result.complete_search), indent=2, hang=2)
-    write_assumptions(page, result)
+    write_assumptions(page, result, verbose=verbose)
     _write_inferred_lemmas(page, result)
     if result.step_labels and result.refused and result.refused[0].hint and isinstance(result.verdict, Inconclusive):
         # No lemmas were inferred, so the counterexamples to induction are not informative.

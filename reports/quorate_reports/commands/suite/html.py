@@ -119,7 +119,7 @@ def render_suite_page(report: SuiteReport) -> str:
         style_of_answer=report.style,
         totals=count_checks(report),
         summary=report.summary,
-        notes=[printable(note) for note in report.notes],
+        notes=[printable(note) for note in report.notes(verbose=True)],
         claim_changes=report.claim_changes,
         failures=failures,
         departures=[(printable(item.rule), _figure(item.trace)) for _, item in report.result.departures],

@@ -10,6 +10,7 @@ from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proved
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, explain_obligation, obligation_headline
+from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.step_labels import with_step_labels
 
 MAX_OBLIGATIONS = 4
@@ -22,6 +23,8 @@ def explain_lost_proof(outcome: CheckOutcome) -> list[str]:
     assert isinstance(result.verdict, Inconclusive)
     unproved = [item.name for item in result.properties if not isinstance(item.verdict, Proved)]
     lines = [f"not proved: {join_names(unproved)}" if unproved else result.verdict.reason]
+    if result.mistranslation is not None:
+        lines.append(describe_mistranslation(result.mistranslation))
     for diagnostic in result.refused[:1]:
         place = "" if diagnostic.span is None else f" ({Path(diagnostic.span.path).name}:{diagnostic.span.line})"
         lines.append(f"no proof for any size: {diagnostic.message}{place}")

@@ -47,7 +47,7 @@ def _summary_items(report: SuiteReport) -> Iterator[str]:
         assumptions = f" ({row.assumptions})" if row.assumptions else ""
         yield f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}"
     changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.result.changes]
-    yield from (f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes))
+    yield from (f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes()))
 
 
 def _table_lines(report: SuiteReport) -> Iterator[str]:

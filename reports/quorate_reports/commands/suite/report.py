@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from functools import cached_property
 from typing import Any
@@ -17,10 +18,12 @@ from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate_reports.commands.prove.assumptions import proof_remarks
+from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.summary import RunSummary, summarize
+from quorate_reports.formats.proof_json import validation_to_data
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration
 
@@ -67,15 +70,10 @@ class SuiteReport:
     def summary(self) -> RunSummary:
         return summarize(self.result.suites, self.outcomes, self.result.vacuous or ())
 
-    @property
-    def notes(self) -> list[str]:
+    def notes(self, *, verbose: bool = False) -> list[str]:
         result = self.result
         notes = [*result.notes, *(() if result.base is None else result.base.notes)]
-        # The reader of a shipped suite cannot edit its `uses`.
-        remarks = [
-            proof_remarks(item.proof, with_uses=item.check.origin.has_baseline) for item in self.outcomes if item.proof
-        ]
-        notes += dict.fromkeys(line for lines in remarks for line in lines)
+        notes += dict.fromkeys(line for outcome in self.outcomes for line in _proof_notes(outcome, verbose=verbose))
         accepted = [loss for update in result.updates for loss in update.accepted]
         notes += [f"accepted: {line}" for line in describe_losses(accepted)]
         if result.left_out:
@@ -99,6 +97,16 @@ class SuiteReport:
             if outcome.counterexample is not None:
                 by_model.setdefault(outcome.check.spec, outcome)
         return list(by_model.values())
+
+
+def _proof_notes(outcome: CheckOutcome, *, verbose: bool) -> Iterator[str]:
+    if outcome.proof is None:
+        return
+    # A lost proof names its cause with the failure.
+    if outcome.proof.mistranslation is not None and not outcome.is_lost_proof:
+        yield describe_mistranslation(outcome.proof.mistranslation)
+    # The reader of a shipped suite cannot edit its `uses`.
+    yield from proof_remarks(outcome.proof, with_uses=outcome.check.origin.has_baseline, verbose=verbose)
 
 
 def _failure_sort_key(outcome: CheckOutcome) -> tuple[int, int]:
@@ -185,6 +193,7 @@ def _outcome_to_data(outcome: CheckOutcome) -> dict[str, Any]:
             _claim_to_data(claim) for claim in outcome.claims if claim.evidence.is_decided and claim.kind != ASSERTION
         ],
         "departures": [{"rule": item.rule, "trace": trace_to_data(item.trace)} for item in outcome.departures],
+        "validation": None if outcome.proof is None else validation_to_data(outcome.proof),
         "waived": list(outcome.check.waived),
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),

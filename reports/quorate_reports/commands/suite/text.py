@@ -75,7 +75,7 @@ class SuiteTextWriter:
         if report.claim_changes:
             page.blank()
         self._write_answer(report)
-        for note in report.notes:
+        for note in report.notes(verbose=self.verbose):
             page.line(("note: ", WARN), printable(note))
         self._save_page(report)
         if report.result.exit_code:

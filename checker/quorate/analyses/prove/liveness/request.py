@@ -10,7 +10,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
-from quorate.analyses.prove.liveness.attempt import LivenessProver
+from quorate.analyses.prove.liveness.attempt import LivenessProver, ProofWithdrawn
 from quorate.analyses.prove.liveness.claims import LivenessClaim, declared_claims
 from quorate.analyses.prove.liveness.decide import LivenessDecider
 from quorate.analyses.prove.liveness.merge import add_liveness, result_without_invariants
@@ -19,6 +19,8 @@ from quorate.analyses.prove.options import ProofOptions
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.proof_results import ProofResult
+from quorate.data.reasons.unproved import Mistranslated
+from quorate.data.validation import Mistranslation
 from quorate.data.verdict import Violated
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt
@@ -76,25 +78,42 @@ def prove_with_liveness(
     model = request.build.model
     with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
         budget = WorkBudget(request.seconds, Deadline(options.max_time, stopped))
-        if request.properties is None or request.properties:
-            safety = prove_safety(properties=request.properties, without=request.without, interrupted=stopped)
-        else:
-            safety = result_without_invariants(model)
-        results: list[LivenessResult] = []
+
+        def prove_invariants(mistranslation: Mistranslation | None) -> ProofResult:
+            if request.properties is not None and not request.properties:
+                return dataclasses.replace(result_without_invariants(model), mistranslation=mistranslation)
+            return prove_safety(request.properties, request.without, stopped, mistranslation)
+
+        safety = prove_invariants(None)
         # A violated invariant is the more important finding, so it is reported at once.
-        if request.properties is not None or not isinstance(safety.verdict, Violated):
-            results = _decide_claims(request, options, budget)
+        is_wanted = request.properties is not None or not isinstance(safety.verdict, Violated)
+        provers = [
+            LivenessProver(request.build, claim, budget, options.query_time, options.on_progress)
+            for claim in (request.claims if is_wanted else ())
+        ]
+        results: list[LivenessResult] = []
+        mistranslation = safety.mistranslation
+        if mistranslation is None:
+            try:
+                results = _decide_claims(request, options, provers)
+            except ProofWithdrawn as withdrawn:
+                # The invariants were proved with the same encoding.
+                mistranslation = withdrawn.mistranslation
+                safety = prove_invariants(mistranslation)
+        if mistranslation is not None:
+            results = [prover.unproved(Mistranslated(mistranslation.subject)) for prover in provers]
     free = (*options.unbounded, *options.for_any)
     merged = add_liveness(safety, results, model, free, are_goals=request.properties is not None)
     return dataclasses.replace(merged, seconds=time.perf_counter() - started)
 
 
-def _decide_claims(request: LivenessRequest, options: ProofOptions, budget: WorkBudget) -> list[LivenessResult]:
+def _decide_claims(
+    request: LivenessRequest, options: ProofOptions, provers: Sequence[LivenessProver]
+) -> list[LivenessResult]:
     invariants = _usable_invariants(request, options.lemmas)
     is_goal = request.properties is not None
     results = []
-    for claim in request.claims:
-        prover = LivenessProver(request.build, claim, budget, options.query_time, options.on_progress)
+    for prover in provers:
         decider = LivenessDecider(prover, invariants, options.unbounded, options.for_any, options.lemma_time, is_goal)
         results.append(decider.decide())
     return results
@@ -124,4 +143,4 @@ def _without_history(build: ModelBuild) -> ModelBuild:
     base = cls.__mro__[1]
     if vars(base).get("_class_with_history") is not cls:
         return build
-    return ModelBuild(base(**build.model._meta.parameters_in_use), build.cache_dir)
+    return ModelBuild(base(**build.model._meta.parameters_in_use), build.cache_dir, build.results)

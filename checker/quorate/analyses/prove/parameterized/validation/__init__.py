@@ -1,2 +1,1 @@
-"""Differential testing of the parameterized encoding against native Python, on states and steps sampled from small
-instances. Start with `validate`."""
+"""Translation validation of a parameterized proof. Start with `validate`."""

@@ -176,8 +176,8 @@ class FormulaEvaluator(ABC):
                 return self._ite_candidates(side.args[0], then, otherwise, True, index, env)
             if other.free & unbound:
                 continue
-            if side.op == "variable" and side.data == index:
-                return _solve_comparison(relation, self.evaluate(other, env))
+            if (isolated := isolate_variable(relation, side, other, index, unbound)) is not None:
+                return _solve_comparison(isolated[0], self.evaluate(isolated[1], env))
             if side.op == "apply" and self.support(side.data) is not None:
                 return (
                     None
@@ -198,6 +198,31 @@ class FormulaEvaluator(ABC):
         fixed = [(i, self.evaluate(arg, env)) for i, arg in enumerate(term.args) if rows and not arg.free & unbound]
         self.work += len(rows)
         return {row[column or 0] for row in rows if all(row[i] == value for i, value in fixed)}
+
+
+def isolate_variable(
+    relation: str, side: TermNode, other: TermNode, index: int, unbound: int
+) -> tuple[str, TermNode] | None:
+    """Rewrite a comparison such as `k + 1 < n` as `k < n - 1`, and return its relation and its right side.
+
+    `k` is the variable `index`, and `unbound` the bit mask of the unassigned variables, none of which is in `other`.
+    Returns None unless `side` adds or subtracts only assigned terms.
+    """
+    while side.op in ("+", "-"):
+        positions = [position for position, operand in enumerate(side.args) if operand.free & unbound]
+        if len(positions) != 1:
+            return None
+        [position] = positions
+        rest = (*side.args[:position], *side.args[position + 1 :])
+        if side.op == "+":
+            other = TermNode("-", (other, *rest))
+        elif position == 0:
+            other = TermNode("+", (other, *rest))
+        else:
+            other = TermNode("-", (*rest, other))
+            relation = SWAPPED_RELATION[relation]
+        side = side.args[position]
+    return (relation, other) if side.op == "variable" and side.data == index else None
 
 
 def _solve_comparison(relation: str, bound: Any) -> Candidates:

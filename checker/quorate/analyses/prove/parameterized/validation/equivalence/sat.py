@@ -1,0 +1,28 @@
+"""Satisfiability of formulas over Booleans and bit-vectors, within a limit that counts work."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import z3
+
+from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
+from quorate.smt.terms import BoolTerm, to_z3_bool
+
+RLIMIT = 3_000_000
+"""z3's resource limit for one query, about one second."""
+
+
+def find_model(formula: BoolTerm) -> tuple[Any | None, int]:
+    """Return a z3 model of the formula or None, and the resources used. Raises SampleUndecided at the limit."""
+    # A fresh context makes z3's search independent of earlier queries.
+    context = z3.Context()
+    solver = z3.SolverFor("QF_FD", ctx=context)
+    # z3 would swallow Ctrl-C, and its limit ends the query soon enough.
+    solver.set(rlimit=RLIMIT, ctrl_c=False)
+    solver.add(to_z3_bool(formula).translate(context))
+    answer = solver.check()
+    if answer == z3.unknown:
+        raise SampleUndecided(solver.reason_unknown())
+    work = solver.statistics().get_key_value("rlimit count")
+    return solver.model().translate(z3.main_ctx()) if answer == z3.sat else None, work

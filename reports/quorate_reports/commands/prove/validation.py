@@ -1,0 +1,43 @@
+"""The lines of a report about translation validation: a withdrawn proof, and what was compared only in part."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from quorate.data.errors import BUG_REPORT_HINT, join_names
+from quorate.data.proof_results import ProofResult
+from quorate.data.validation import Mistranslation
+
+
+def describe_mistranslation(mistranslation: Mistranslation) -> str:
+    withdrawn = "Every proof is" if mistranslation.is_shared else "The proof for any size is"
+    return f"{withdrawn} withdrawn, because Quorate mistranslates {mistranslation.subject}: {BUG_REPORT_HINT}"
+
+
+def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
+    """Yield the gaps in the validation of a proof. Only `verbose` lines name the actions and properties."""
+    if verbose and result.mistranslation is not None:
+        yield f"The encoding of {result.mistranslation.subject} is wrong: {result.mistranslation.detail}"
+    if undecided := result.validation.undecided:
+        yield f"Validation compared {_count(undecided)} only on samples{_listing(undecided, verbose=verbose)}"
+    by_values: dict[str, list[str]] = {}
+    for subject, values in result.validation.reduced:
+        by_values.setdefault(values, []).append(subject)
+    for values, subjects in by_values.items():
+        yield f"Validation compared {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
+    if result.uncompared:
+        yield f"Validation found no step to compare with Python for {join_names(result.uncompared)}"
+
+
+def _count(subjects: Sequence[str]) -> str:
+    """Count subjects by kind, as in "1 action and 2 properties"."""
+    counts = Counter(subject.partition(" ")[0] for subject in subjects)
+    plurals = {"action": "actions", "property": "properties"}
+    return join_names([f"{count} {kind if count == 1 else plurals[kind]}" for kind, count in sorted(counts.items())])
+
+
+def _listing(subjects: Sequence[str], *, verbose: bool) -> str:
+    if not verbose:
+        return " (-v lists them)" if len(subjects) > 1 else " (-v names it)"
+    return f": {join_names([subject.partition(' ')[2] for subject in subjects])}"
