@@ -64,6 +64,19 @@ def locals_read(root: Any) -> set[int]:
     return {node.slot for node in walk_ir(root) if isinstance(node, ir.Local)}
 
 
+def locals_read_outside(root: Any, part: Any) -> set[int]:
+    """Return the slots of the locals that an IR tree reads outside its subtree `part`."""
+    slots = set()
+    stack = [root]
+    while stack:
+        node = stack.pop()
+        if isinstance(node, ir.Local):
+            slots.add(node.slot)
+        elif node is not part:
+            stack += child_nodes(node)
+    return slots
+
+
 def inline_locals(node: Any, values: dict[int, Any]) -> Any:
     """Replace reads of locals with the expressions in `values`, which is keyed by slot."""
     if values.keys().isdisjoint(locals_read(node)):

@@ -25,7 +25,8 @@ def as_quantifier(loop: ir.For, outer_slots: Collection[int]) -> ir.Branch | Non
     """Return the equivalent `if any(...): exit`, or None if there is none.
 
     Every exit must assign the same constants and jump to the same place. No other statement may write the state, or one
-    of `outer_slots`, the locals that exist outside the loop.
+    of `outer_slots`. These must include every local that is bound before the loop or read after it, such as the result
+    of an inlined helper, because assignments to other locals do not outlive their iteration.
     """
     if sum(isinstance(node, ir.Branch) for node in walk_ir(loop.body)) > MAX_BRANCHES:
         return None
