@@ -12,7 +12,12 @@ RELEASED_TESTS=(tests/released)
 
 FIRST_TIER="not slow and not full"
 
-stage_demo() { make demo; }
+stage_demo() {
+    # The installation is a separate step, so that the saved output has only the report.
+    make .venv/.installed
+    make --silent demo | tee "$scratch/demo.part"
+    mv "$scratch/demo.part" "$scratch/demo.txt"
+}
 
 stage_lint() { make style; }
 
@@ -47,6 +52,8 @@ stage_test() {
 
 stage_docs() {
     make site
+    # If the demo has passed, compare the README with its output instead of running it again.
+    [[ ! -f $scratch/demo.txt ]] || export QUORATE_DEMO_OUTPUT=$scratch/demo.txt
     make test-slow TESTS="${DOCS_TESTS[*]}"
 }
 

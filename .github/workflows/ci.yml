@@ -18,8 +18,8 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - demo lint types wheel test workflows
-          - docs
+          - lint types wheel test workflows
+          - demo docs
           - protocols etcd released
           - slow
           - newest lowest playground mac

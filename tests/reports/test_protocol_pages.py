@@ -24,13 +24,21 @@ def assert_abridges(shown, printed):
     assert [line for line in normalized(shown) if line not in remaining] == []
 
 
-def test_readme_demo_output_is_current(quorate, repository):
-    readme = (repository / "README.md").read_text()
-    (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
+@pytest.fixture
+def demo_output(quorate):
+    """The output of a passing demo: from the file that QUORATE_DEMO_OUTPUT names, or else from a new run."""
+    if saved := os.environ.get("QUORATE_DEMO_OUTPUT"):
+        return Path(saved).read_text(encoding="utf-8")
     result = quorate("test", "raft", "paxos", "gossip")
     assert result.code == 0
-    assert normalized(shown) == normalized(result.out)
-    assert len(result.out.splitlines()) <= 30
+    return result.out
+
+
+def test_readme_demo_output_is_current(demo_output, repository):
+    readme = (repository / "README.md").read_text()
+    (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
+    assert normalized(shown) == normalized(demo_output)
+    assert len(demo_output.splitlines()) <= 30
 
 
 def follow(text, edited_file, quorate, monkeypatch):
