@@ -22,8 +22,8 @@ LOGGED  = >$(LOG) 2>&1 || { cat $(LOG) >&2; exit 1; }
 # The tests start hundreds of subprocesses, and without bytecode caching each would recompile every source file.
 unexport PYTHONDONTWRITEBYTECODE
 
-# Two workers; an idle worker steals tests from the other.
-PYTEST := $(BIN)/python -m pytest -n 2 --dist worksteal
+# One worker per available CPU, as tests/conftest.py counts them. An idle worker steals tests from the others.
+PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal
 
 # The tests of `test-both`, and of the targets that call it.
 MARKERS ?= not full

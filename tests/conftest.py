@@ -5,6 +5,7 @@ import functools
 import gc
 import io
 import json
+import os
 import time
 import uuid
 from collections import Counter
@@ -24,6 +25,14 @@ settings.load_profile("quick")
 
 WEEK = 7 * 24 * 3600
 SAMPLE_INTERVAL = 3
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers() -> int | None:
+    """Count the workers of `-n auto`. xdist counts physical cores, and ignores CPU affinity and container quotas."""
+    from quorate.host.processes import default_workers
+
+    return None if "PYTEST_XDIST_AUTO_NUM_WORKERS" in os.environ else default_workers()
 
 
 def pytest_collection_finish() -> None:
