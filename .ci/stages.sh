@@ -39,7 +39,8 @@ stage_wheel() {
     "$scratch/wheel/bin/pip" --disable-pip-version-check --quiet install --constraint constraints.txt dist/*.whl
     mkdir "$scratch/elsewhere"
     cd "$scratch/elsewhere"
-    XDG_CACHE_HOME="$scratch/cache" "$scratch/wheel/bin/quorate" test paxos gossip
+    # Small suites with searches, broken variants, and proofs of safety and liveness for any size.
+    XDG_CACHE_HOME="$scratch/cache" "$scratch/wheel/bin/quorate" test lock-server gossip
     # Include the `full` tests, which run every engine on the shipped models.
     QUORATE_WHEEL=$(echo "$root"/dist/*.whl) "$scratch/wheel/bin/python" -m pytest -m "full or not full" \
         --config-file "$root/pyproject.toml" --rootdir "$root" -p no:cacheprovider "$root/tests/packaging"
