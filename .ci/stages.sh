@@ -12,6 +12,27 @@ RELEASED_TESTS=(tests/released)
 
 FIRST_TIER="not slow and not full"
 
+# .ci/run calls each prepare_STAGE early, while a core is idle. A stage waits for its own, and repeats a failed one.
+# Only one process can use apt at a time, so every installation that may need apt holds its lock.
+prepare_playground() {
+    locked apt need npm
+    locked apt need_chromium
+}
+
+prepare_test() {
+    locked apt need_test_programs
+    export QUORATE_QUINT=$scratch/quint
+}
+
+prepare_etcd() { locked apt need_etcd; }
+
+prepare_newest() {
+    need_newest_python
+    locked newest make "$scratch/newest/.installed-dev" PYTHON="$newest" VENV="$scratch/newest"
+}
+
+prepare_lowest() { locked lowest make .venv-lowest/.installed-dev VENV=.venv-lowest LOCK=lowest.txt; }
+
 stage_demo() {
     # The installation is a separate step, so that the saved output has only the report.
     make .venv/.installed
@@ -23,6 +44,7 @@ stage_lint() { make style; }
 
 stage_types() {
     make .venv/.installed-dev
+    locked apt need npm
     need_from_npm pyright pyright@1.1.414
     # Most editors use pyright, so the shipped models must have no errors in it either.
     "$scratch/pyright/node_modules/.bin/pyright" --pythonpath .venv/bin/python \
@@ -47,7 +69,7 @@ stage_wheel() {
 }
 
 stage_test() {
-    need_test_programs
+    prepare_test
     make test
 }
 
@@ -61,25 +83,17 @@ stage_docs() {
 stage_protocols() { make test-slow TESTS="${PROTOCOL_TESTS[*]}"; }
 
 stage_etcd() {
-    need_etcd
+    prepare_etcd
     make test-slow TESTS="${ETCD_TESTS[*]}"
 }
 
 stage_released() { make test-slow TESTS="${RELEASED_TESTS[*]}"; }
 
 stage_slow() {
-    need_test_programs
+    prepare_test
     local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${ETCD_TESTS[@]}" "${RELEASED_TESTS[@]}")
     make test-slow TESTS="${elsewhere[*]/#/--ignore=}"
 }
-
-# .ci/run starts these installations early, while a core is idle. A stage waits for its own, and repeats a failed one.
-prepare_newest() {
-    need_newest_python
-    flock "$scratch/newest.lock" make "$scratch/newest/.installed-dev" PYTHON="$newest" VENV="$scratch/newest"
-}
-
-prepare_lowest() { flock "$scratch/lowest.lock" make .venv-lowest/.installed-dev VENV=.venv-lowest LOCK=lowest.txt; }
 
 # The tests that depend on the Python version.
 stage_newest() {
@@ -94,8 +108,7 @@ stage_lowest() {
 }
 
 stage_playground() {
-    need npm
-    need_chromium
+    prepare_playground
     make test-browser
 }
 
@@ -112,7 +125,7 @@ stage_workflows() {
 stage_wine() { .ci/wine; }
 
 stage_full() {
-    need_test_programs
-    [[ $1 != others ]] || need_etcd
+    prepare_test
+    [[ $1 != others ]] || prepare_etcd
     make test-full SHARD="$1"
 }

@@ -1,5 +1,12 @@
 # Installs the tools of .ci/run's stages. Each function fails if its tool cannot be installed.
 
+# locked NAME COMMAND...: wait until no other process holds the lock NAME, and run the command in a subshell.
+locked() (
+    flock 9
+    # A server that apt starts must not inherit the lock.
+    "${@:2}" 9>&-
+) 9>"$scratch/$1.lock"
+
 apt_install() {
     local as_root=()
     [[ $(id -u) == 0 ]] || as_root=(sudo -n)
@@ -40,7 +47,6 @@ need_test_programs() {
     compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || apt_install postgresql
     [[ -x /usr/sbin/mariadbd ]] || need mariadbd mariadb-server-core
     need_from_npm quint @informalsystems/quint@0.33.0
-    export QUORATE_QUINT=$scratch/quint
 }
 
 need_etcd() {
