@@ -1,6 +1,8 @@
-# The stages of .ci/run, the most important first. tests/README.md describes them.
+# The stages of .ci/run, in their order. tests/README.md describes them.
 
-REQUIRED=(demo lint types wheel test docs protocols etcd released slow newest lowest playground mac workflows)
+# These stages mostly use one core, so two of them run at a time. Short ones are last, so both cores finish together.
+PAIRED=(lint site types protocols playground wheel mac workflows)
+REQUIRED=(demo "${PAIRED[@]}" test docs etcd released slow newest lowest)
 read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
 OPTIONAL=(wine "${shards[@]/#/full-}")
 
@@ -40,10 +42,19 @@ stage_demo() {
     mv "$scratch/demo.part" "$scratch/demo.txt"
 }
 
-stage_lint() { make style; }
+# The site includes the playground if it exists, so the two must not be built at once.
+stage_site() {
+    need_venv
+    locked site make site
+}
+
+stage_lint() {
+    need_venv
+    make style
+}
 
 stage_types() {
-    make .venv/.installed-dev
+    need_venv
     locked apt need npm
     need_from_npm pyright pyright@1.1.414
     # Most editors use pyright, so the shipped models must have no errors in it either.
@@ -54,6 +65,7 @@ stage_types() {
 }
 
 stage_wheel() {
+    need_venv
     need_newest_python
     # The wheel is built from the source distribution, which verifies that both are complete.
     make wheel >"$scratch/build.log" 2>&1 || { cat "$scratch/build.log"; return 1; }
@@ -74,13 +86,15 @@ stage_test() {
 }
 
 stage_docs() {
-    make site
     # If the demo has passed, compare the README with its output instead of running it again.
     [[ ! -f $scratch/demo.txt ]] || export QUORATE_DEMO_OUTPUT=$scratch/demo.txt
     make test-slow TESTS="${DOCS_TESTS[*]}"
 }
 
-stage_protocols() { make test-slow TESTS="${PROTOCOL_TESTS[*]}"; }
+stage_protocols() {
+    need_venv
+    make test-slow TESTS="${PROTOCOL_TESTS[*]}"
+}
 
 stage_etcd() {
     prepare_etcd
@@ -108,12 +122,14 @@ stage_lowest() {
 }
 
 stage_playground() {
+    need_venv
     prepare_playground
-    make test-browser
+    locked site make playground
+    make test-browser --assume-old=playground
 }
 
 stage_mac() {
-    make .venv/.installed-dev
+    need_venv
     .venv/bin/python tests/platforms/smoke.py --mac
 }
 

@@ -24,6 +24,9 @@ need_basics() {
     "$PYTHON" -c 'import venv, ensurepip' 2>/dev/null || apt_install python3 python3-venv
 }
 
+# A paired stage calls this before `make`, so that two stages do not install into .venv at once.
+need_venv() { locked venv make --silent .venv/.installed-dev; }
+
 need_chromium() { command -v chromium >/dev/null || need chromium-headless-shell; }
 
 # need_from_npm FOLDER PACKAGE

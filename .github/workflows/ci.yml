@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - lint types wheel test workflows
+          - lint site types wheel workflows test
           - demo docs
           - protocols etcd released
           - slow

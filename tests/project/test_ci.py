@@ -14,6 +14,16 @@ stage_first() { true; }
 stage_broken() { no-such-tool; true; }
 stage_last() { true; }
 """
+# Opening a named pipe blocks until the other stage opens it too.
+OVERLAPPING_STAGES = """\
+PAIRED=(left right)
+REQUIRED=(left right alone)
+OPTIONAL=()
+mkfifo pipe
+stage_left() { echo left starts; timeout 60 tee pipe; echo left ends; }
+stage_right() { echo right starts; timeout 60 cat pipe; echo right ends; }
+stage_alone() { true; }
+"""
 
 
 def words_of(repository, *command):
@@ -24,6 +34,23 @@ def stages(repository, array):
     return words_of(repository, "bash", "-c", f"source .ci/stages.sh; echo ${{{array}[*]}}")
 
 
+@pytest.fixture
+def run_ci(repository, tmp_path):
+    """A function that runs `.ci/run` with other stages, and returns the process and the result of each stage."""
+
+    def run(definitions, *arguments):
+        folder = shutil.copytree(repository / ".ci", tmp_path / ".ci")
+        (folder / "stages.sh").write_text(definitions)
+        with (folder / "tools.sh").open("a") as tools:
+            tools.write("need_basics() { true; }")
+        ended = subprocess.run(["bash", folder / "run", *arguments], capture_output=True, text=True)
+        rows = ended.stdout.partition("== Results\n")[2].splitlines()
+        return ended, dict(row.split()[:2] for row in rows)
+
+    return run
+
+
+@pytest.mark.parametrize("paired", ["", "first broken", "broken last"])
 @pytest.mark.parametrize(
     ("arguments", "code", "results"),
     [
@@ -34,14 +61,18 @@ def stages(repository, array):
         (["--skip"], 2, {}),
     ],
 )
-def test_run_ends_with_the_result_of_each_stage(arguments, code, results, repository, tmp_path):
-    folder = shutil.copytree(repository / ".ci", tmp_path / ".ci")
-    (folder / "stages.sh").write_text(STAGES)
-    (folder / "tools.sh").write_text("need_basics() { true; }")
-    ended = subprocess.run(["bash", folder / "run", *arguments], capture_output=True, text=True)
-    rows = ended.stdout.partition("== Results\n")[2].splitlines()
+def test_run_ends_with_the_result_of_each_stage(arguments, code, results, paired, run_ci):
+    ended, reported = run_ci(f"{STAGES}PAIRED=({paired})", *arguments)
     assert ended.returncode == code
-    assert dict(row.split()[:2] for row in rows) == results
+    assert reported == results
+
+
+def test_paired_stages_overlap_without_mixing_their_output(run_ci):
+    ended, _ = run_ci(OVERLAPPING_STAGES)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert "left starts\nleft ends\n" in ended.stdout
+    assert "right starts\nright ends\n" in ended.stdout
+    assert ended.stdout.index("== alone") > max(ended.stdout.index("left ends"), ended.stdout.index("right ends"))
 
 
 @pytest.mark.parametrize(("workflow", "array"), [("ci.yml", "REQUIRED"), ("full.yml", "OPTIONAL")])
