@@ -38,7 +38,8 @@ prepare_lowest() { locked lowest make .venv-lowest/.installed-dev VENV=.venv-low
 stage_demo() {
     # The installation is a separate step, so that the saved output has only the report.
     make .venv/.installed
-    make --silent demo | tee "$scratch/demo.part"
+    # The README shows the report in 80 columns and without colors.
+    env --unset FORCE_COLOR COLUMNS=80 make --silent demo | tee "$scratch/demo.part"
     mv "$scratch/demo.part" "$scratch/demo.txt"
 }
 
