@@ -97,7 +97,7 @@ class QuantifierExpander(ABC):
             parts = (self._witnesses(arg, polarity, env, unbound, wanted) for arg in args)
             return _of_conjunction(parts) if (op == "and") == polarity else _of_disjunction(parts)
         if op == "if":
-            return self._witnesses(_as_disjunction(*args, polarity), True, env, unbound, wanted)
+            return self._witnesses(_as_disjunction(*args, polarity=polarity), True, env, unbound, wanted)
         if op == "apply" and polarity:
             return self._table_witnesses(term, env, unbound, wanted)
         for relation, side, other in _comparisons(term, polarity, unbound):
@@ -139,7 +139,7 @@ class QuantifierExpander(ABC):
             parts = (self._interval(arg, polarity, index, env, unbound) for arg in args)
             return _intersection(parts) if (op == "and") == polarity else _hull(parts)
         if op == "if":
-            return self._interval(_as_disjunction(*args, polarity), True, index, env, unbound)
+            return self._interval(_as_disjunction(*args, polarity=polarity), True, index, env, unbound)
         if op == ("exists" if polarity else "forall"):
             count = len(term.data)
             inner_unbound = (unbound + 1 << count) - 1
@@ -154,7 +154,7 @@ def _mask(indices: Iterable[int]) -> int:
     return sum(1 << index for index in indices)
 
 
-def _as_disjunction(test: TermNode, then: TermNode, otherwise: TermNode, polarity: bool = True) -> TermNode:
+def _as_disjunction(test: TermNode, then: TermNode, otherwise: TermNode, *, polarity: bool = True) -> TermNode:
     """Return the condition that a Boolean if-then-else has the truth value `polarity`."""
     if not polarity:
         then, otherwise = TermNode("not", (then,)), TermNode("not", (otherwise,))
