@@ -6,10 +6,10 @@ from random import Random
 
 import pytest
 from sample_sizes import scaled_range
+from validating import validate_fully
 
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 
@@ -52,7 +52,7 @@ def try_model(seed, make_writer, probe, folder):
     proved = {asker.properties[number] for number in prover.proved_properties()}
     assert not proved & false, f"seed {seed} proves {[claim.name for claim in proved & false]} of\n{text}"
     # This also tests the axioms that the queries added.
-    validate_encoding(asker, model(), prover.indices, seed=seed)
+    validate_fully(asker, model(), prover.indices, seed=seed)
     return Counter(proved=len(proved), false=len(false), refused=len(claims) - len(asker.properties))
 
 

@@ -1,10 +1,10 @@
 """Proofs about Counters, local dicts, views, `:=` in filters and enum calls agree with CPython."""
 
 import pytest
+from validating import validate_fully
 
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 
@@ -80,7 +80,7 @@ def test_encoding_for_any_size_agrees_with_cpython(probe, folder):
     model = probe.load(MODEL + ACTIONS, folder)()
     solver = ParameterizedSolver(ModelBuild(model), [], ["nodes"])
     assert not any(solver.step_errors())
-    comparisons = validate_encoding(solver, model, [], seed=1)
+    comparisons = validate_fully(solver, model, [], seed=1).counts
     assert {subject.split()[1] for subject in comparisons if subject.startswith("action")} == {
         action.name for action in model.actions
     }

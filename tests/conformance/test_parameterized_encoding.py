@@ -10,11 +10,11 @@ import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 from sample_sizes import scaled
+from validating import validate_fully
 
 from quorate import Int, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
 from quorate.analyses.prove.parameterized.prover import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
@@ -47,7 +47,7 @@ def validated(model, work):
     if any(asker.step_errors()):
         return None
     goals = [number for number in range(len(properties)) if asker.property_error(number) is None]
-    return validate_encoding(asker, model, goals, seed=1, budget=work)
+    return validate_fully(asker, model, goals, seed=1, budget=work).counts
 
 
 def assert_fully_validated(model):

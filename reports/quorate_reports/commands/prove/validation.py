@@ -24,6 +24,10 @@ def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
     by_values: dict[str, list[str]] = {}
     for subject, values in result.validation.reduced:
         by_values.setdefault(values, []).append(subject)
+    if len(by_values) > 1 and not verbose:
+        subjects = list(dict(result.validation.reduced))
+        values = max(by_values, key=lambda values: len(by_values[values]))
+        by_values = {f"lower values, such as {values}": subjects}
     for values, subjects in by_values.items():
         yield f"Validation compared {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
     if result.uncompared:

@@ -1,12 +1,12 @@
 """Parameterized proofs about `min` and `max` with a key, and about loops that read and send messages."""
 
 import pytest
+from validating import validate_fully
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, Param, Seq, action, invariant
 from quorate.analyses.prove.parameterized import expressions, extrema, prover, query_solver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 
@@ -32,7 +32,7 @@ def proved(model):
 
 def validate(model):
     solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
-    return validate_encoding(solver, model(), range(len(solver.properties)))
+    return validate_fully(solver, model(), range(len(solver.properties))).counts
 
 
 class Election(Model):
@@ -199,7 +199,7 @@ class Interleaved(Model):
 def test_validation_catches_a_wrong_selection(model, plant, monkeypatch):
     assert validate(model)["axioms"]
     plant(monkeypatch)
-    with pytest.raises(InternalError, match="disagrees with Python"):
+    with pytest.raises(InternalError, match="encoding of .* is wrong"):
         validate(model)
 
 

@@ -1,6 +1,7 @@
 """Parameterized proofs about a majority of a set of nodes, such as the voters of a configuration."""
 
 import pytest
+from validating import validate_fully
 
 from quorate import (
     Bool,
@@ -25,7 +26,6 @@ from quorate.analyses.prove.parameterized import majorities, node_sets
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.validation.structure import FiniteStructure
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 
@@ -246,14 +246,14 @@ def test_the_axioms_hold_for_all_sets(size):
 def test_validation_catches_a_false_intersection_axiom(monkeypatch):
     monkeypatch.setattr(node_sets.NodeSets, "_differ_twice", lambda self, a, b: False)
     with pytest.raises(InternalError, match="the axiom"):
-        validate_encoding(solver_for(Elect()), Elect(), [0])
+        validate_fully(solver_for(Elect()), Elect(), [0])
 
 
 def test_validation_catches_a_tie_that_counts_as_a_majority(monkeypatch):
     encode = majorities._encode_majority
     monkeypatch.setattr(majorities, "_encode_majority", lambda *counts, allows_tie: encode(*counts, allows_tie=True))
-    with pytest.raises(InternalError, match="disagrees with Python"):
-        validate_encoding(solver_for(Elect()), Elect(), [0])
+    with pytest.raises(InternalError, match="encoding of .* is wrong"):
+        validate_fully(solver_for(Elect()), Elect(), [0])
 
 
 def is_quorum(config, group):

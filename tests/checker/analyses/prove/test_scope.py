@@ -3,7 +3,10 @@
 Each model here is wrong, or does not load, only at sizes that no search reaches. Its docstring names the first.
 """
 
+import re
+
 import pytest
+from validating import skip_validation
 
 import quorate
 from quorate import (
@@ -29,7 +32,7 @@ from quorate import (
 from quorate.analyses.prove.parameterized import parametric_model, prover
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import Exit, InternalError
+from quorate.data.errors import Exit
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.unproved import PossibleCti
 from quorate.data.verdict import Violated
@@ -471,10 +474,10 @@ def hide_conditions(monkeypatch):
 )
 def test_validation_alone_catches_a_planted_size_fault(model, plant, message, monkeypatch):
     plant(monkeypatch)
-    with pytest.raises(InternalError, match=message):
-        attempt(model)
-    monkeypatch.setattr(prover, "validate_changes", lambda *_, **__: {})
-    monkeypatch.setattr(prover, "uncompared_actions", lambda *_: ())
+    result = attempt(model)
+    assert not result.goals
+    assert re.search(message, result.mistranslation.detail)
+    skip_validation(monkeypatch)
     assert is_proved_outright(model)
 
 

@@ -41,8 +41,7 @@ def test_a_time_limit_does_not_lower_the_budget_of_lemma_inference(max_time):
 @pytest.mark.slow
 def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
     assert prove(Lock, unbounded=["Client"]).uncompared == ()
-    for method in ("sample_step", "solve_step"):
-        monkeypatch.setattr(InstanceSampler, method, lambda *_: None)
+    monkeypatch.setattr(InstanceSampler, "run_action", lambda *_: None)
     result = prove(Lock, unbounded=["Client"])
     assert result.uncompared == ("acquire",)
     assert "no step to compare with Python for acquire" in str(result)

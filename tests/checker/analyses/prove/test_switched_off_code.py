@@ -1,11 +1,11 @@
 """Code that a Boolean parameter switches off neither blocks a parameterized proof nor makes it vacuous."""
 
 import pytest
+from validating import validate_fully
 
 import quorate
 from quorate import Bool, Int, Map, Model, Node, Param, Set, action, invariant, require
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.never_enabled import is_disabled_by_constant
 
@@ -50,7 +50,7 @@ def test_code_after_an_unconditional_return_is_not_encoded(fixed):
     assert (solver.property_error(0) is None) == fixed
     assert (not any(solver.step_errors())) == fixed
     if fixed:
-        assert validate_encoding(solver, model, [0])["action vote"]
+        assert validate_fully(solver, model, [0]).counts["action vote"]
 
 
 class Retirement(Model):

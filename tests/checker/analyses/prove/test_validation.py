@@ -1,8 +1,10 @@
 """The parameterized encoder proves no false claim, and validation catches it if it does."""
 
+import re
 from enum import Enum
 
 import pytest
+from validating import skip_validation, validate_fully
 
 import quorate
 from quorate import (
@@ -32,7 +34,6 @@ from quorate.analyses.prove.parameterized import (
     sum_abstraction,
 )
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
-from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.verdict import Proved
@@ -52,7 +53,7 @@ def validated(model):
     assert not any(asker.step_errors())
     goals = range(len(asker.properties))
     assert not any(map(asker.property_error, goals))
-    return validate_encoding(asker, model(), goals)
+    return validate_fully(asker, model(), goals).counts
 
 
 class Nodes(Model):
@@ -180,10 +181,10 @@ def skip_sequences(monkeypatch):
 )
 def test_validation_alone_catches_a_planted_bug(model, plant, message, monkeypatch):
     plant(monkeypatch)
-    with pytest.raises(InternalError, match=message):
-        attempt(model)
-    monkeypatch.setattr(prover, "validate_changes", lambda *_, **__: {})
-    monkeypatch.setattr(prover, "uncompared_actions", lambda *_: ())
+    result = attempt(model)
+    assert not result.goals
+    assert re.search(message, result.mistranslation.detail)
+    skip_validation(monkeypatch)
     assert attempt(model).goals
 
 

@@ -33,9 +33,9 @@ from quorate.analyses.prove.parameterized.validation.equivalence.circuits import
 from quorate.analyses.prove.parameterized.validation.equivalence.correspondence import (
     Correspondence,
     NestedCollection,
-    Tables,
 )
 from quorate.analyses.prove.parameterized.validation.equivalence.quantifiers import QuantifierExpander
+from quorate.analyses.prove.parameterized.validation.equivalence.tables import Tables
 from quorate.analyses.prove.parameterized.validation.evaluator import Environment, SampleUndecided
 from quorate.analyses.prove.parameterized.validation.structure import ABSTRACTED_PREFIX
 from quorate.analyses.prove.parameterized.validation.terms import TermNode

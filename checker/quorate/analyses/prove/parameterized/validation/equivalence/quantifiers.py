@@ -96,15 +96,11 @@ class QuantifierExpander(ABC):
         if op in ("and", "or"):
             parts = (self._witnesses(arg, polarity, env, unbound, wanted) for arg in args)
             return _of_conjunction(parts) if (op == "and") == polarity else _of_disjunction(parts)
-        if op == "if":
-            return self._witnesses(_as_disjunction(*args, polarity=polarity), True, env, unbound, wanted)
+        if (cases := _split_branches(term, polarity, unbound)) is not None:
+            return self._witnesses(cases, True, env, unbound, wanted)
         if op == "apply" and polarity:
             return self._table_witnesses(term, env, unbound, wanted)
         for relation, side, other in _comparisons(term, polarity, unbound):
-            if side.op == "if":
-                test, then, otherwise = side.args
-                split = _as_disjunction(test, TermNode(relation, (then, other)), TermNode(relation, (otherwise, other)))
-                return self._witnesses(split, True, env, unbound, wanted)
             if side.op == "variable" and relation == "==":
                 return [{side.data: self.evaluate(other, env)}]
             excludes_zero = (
@@ -138,8 +134,8 @@ class QuantifierExpander(ABC):
         if op in ("and", "or"):
             parts = (self._interval(arg, polarity, index, env, unbound) for arg in args)
             return _intersection(parts) if (op == "and") == polarity else _hull(parts)
-        if op == "if":
-            return self._interval(_as_disjunction(*args, polarity=polarity), True, index, env, unbound)
+        if (cases := _split_branches(term, polarity, unbound)) is not None:
+            return self._interval(cases, True, index, env, unbound)
         if op == ("exists" if polarity else "forall"):
             count = len(term.data)
             inner_unbound = (unbound + 1 << count) - 1
@@ -154,10 +150,20 @@ def _mask(indices: Iterable[int]) -> int:
     return sum(1 << index for index in indices)
 
 
-def _as_disjunction(test: TermNode, then: TermNode, otherwise: TermNode, *, polarity: bool = True) -> TermNode:
-    """Return the condition that a Boolean if-then-else has the truth value `polarity`."""
-    if not polarity:
-        then, otherwise = TermNode("not", (then,)), TermNode("not", (otherwise,))
+def _split_branches(term: TermNode, polarity: bool, unbound: int) -> TermNode | None:
+    """If `term` is or compares an if-then-else, return a disjunction that holds where `term` has `polarity`."""
+    if term.op == "if":
+        test, *branches = term.args
+        then, otherwise = branches if polarity else [TermNode("not", (branch,)) for branch in branches]
+        return _either_branch(test, then, otherwise)
+    for relation, side, other in _comparisons(term, polarity, unbound):
+        if side.op == "if":
+            test, *branches = side.args
+            return _either_branch(test, *(TermNode(relation, (branch, other)) for branch in branches))
+    return None
+
+
+def _either_branch(test: TermNode, then: TermNode, otherwise: TermNode) -> TermNode:
     return TermNode("or", (TermNode("and", (test, then)), TermNode("and", (TermNode("not", (test,)), otherwise))))
 
 

@@ -1,0 +1,408 @@
+"""Faults to plant in the encoder for any size, each with the models on which validation must catch it.
+
+Every construct that the encoder handles needs a row here. A fault replaces a text that occurs once in its module. A
+model is one of `encoder_models`, or a shipped one.
+"""
+
+import functools
+import importlib
+import inspect
+import types
+from dataclasses import dataclass
+from pathlib import Path
+
+PARAMETERIZED = "quorate.analyses.prove.parameterized"
+
+
+@dataclass(frozen=True)
+class Fault:
+    name: str
+    module: str
+    old: str
+    new: str
+    models: str
+
+    def faulty_source(self):
+        source = Path(importlib.import_module(self.module).__file__).read_text(encoding="utf-8")
+        assert source.count(self.old) == 1, f"update the planted fault {self.name!r}"
+        return source.replace(self.old, self.new)
+
+    def plant(self, monkeypatch):
+        """Replace the code of the module's functions in place, so that every module that imported one has the fault."""
+        module = importlib.import_module(self.module)
+        faulty = {
+            code.co_qualname: code for code in _nested_code(compile(self.faulty_source(), module.__file__, "exec"))
+        }
+        for function in _functions(module):
+            monkeypatch.setattr(function, "__code__", faulty[function.__code__.co_qualname])
+
+
+def _nested_code(code):
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            yield constant
+            yield from _nested_code(constant)
+
+
+def _functions(module):
+    members = list(vars(module).values())
+    members += [member for owner in members if isinstance(owner, type) for member in vars(owner).values()]
+    for member in members:
+        function = member.func if isinstance(member, functools.cached_property) else member
+        if isinstance(function, types.FunctionType):
+            function = inspect.unwrap(function)
+            if function.__code__.co_filename == module.__file__:
+                yield function
+
+
+def fault(name, module, old, new, *, on):
+    return Fault(name, f"{PARAMETERIZED}.{module}", old, new, on)
+
+
+FORMULAS = [
+    # Sequences
+    fault(
+        "a slice is not clamped to the end",
+        "sequences",
+        "return ite(int_lt(seq.length, offset), seq.length, offset)",
+        "return offset",
+        on="Replication raft",
+    ),
+    fault(
+        "an empty slice has a negative length",
+        "sequences",
+        "SymbolicSeq(ite(int_lt(length, 0), 0, length), lambda i: seq.at",
+        "SymbolicSeq(length, lambda i: seq.at",
+        on="Replication",
+    ),
+    fault("a slice starts at 0", "sequences", "seq.at(int_add(i, first))", "seq.at(i)", on="Replication raft"),
+    fault(
+        "a concatenation does not shift", "sequences", "b.at(int_sub(i, a.length))", "b.at(i)", on="Replication raft"
+    ),
+    fault(
+        "a negative index reads the first item",
+        "sequences",
+        "return ite(int_lt(index, 0), int_add(index, seq.length), index)",
+        "return ite(int_lt(index, 0), 0, index)",
+        on="Replication raft",
+    ),
+    fault(
+        "equal sequences may differ in the last item",
+        "collection_encodings",
+        "implies(in_bounds(a, i), same)",
+        "implies(and_(in_bounds(a, i), in_bounds(a, i + 1)), same)",
+        on="Replication raft",
+    ),
+    fault(
+        "equal sequences agree beyond their end",
+        "collection_encodings",
+        "implies(in_bounds(a, i), same)",
+        "implies(and_(0 <= i, i < 2), same)",
+        on="Replication",
+    ),
+    # Counts
+    fault(
+        "> counts as >=",
+        "cardinality",
+        'case "gt":\n            return encode_at_least(theory, count, number + 1)',
+        'case "gt":\n            return encode_at_least(theory, count, number)',
+        on="Election",
+    ),
+    fault(
+        ">= counts as >",
+        "cardinality",
+        'case "ge":\n            return encode_at_least(theory, count, number)',
+        'case "ge":\n            return encode_at_least(theory, count, number + 1)',
+        on="Election paxos raft",
+    ),
+    fault(
+        "a threshold is rounded up too far",
+        "cardinality",
+        "else (threshold + (count.factor - 1)) / count.factor",
+        "else (threshold + count.factor) / count.factor",
+        on="Election BestCandidate",
+    ),
+    fault("a count loses its offset", "cardinality", "number - count.offset", "number", on="Election"),
+    fault(
+        "a summand is too high",
+        "sum_abstraction",
+        "to_term(ite(guard, summand, 0))",
+        "to_term(ite(guard, summand + 1, 0))",
+        on="Accounts",
+    ),
+    fault(
+        "a majority is one of the complement",
+        "node_sets",
+        "return self._lift_branches(to_z3_bool(condition), {})",
+        "return self._lift_branches(to_z3_bool(not_(condition)), {})",
+        on="Reconfiguration",
+    ),
+    # Comprehensions
+    fault(
+        "a range loses its last number",
+        "expressions",
+        "int_lt(number, last)), number, 1",
+        "int_lt(number + 1, last)), number, 1",
+        on="Replication raft",
+    ),
+    fault(
+        "max() has another default",
+        "expressions",
+        "None if is_optional else default, is_min",
+        "None if is_optional or default is None else default + 1, is_min",
+        on="Election",
+    ),
+    fault(
+        "min() and max() are swapped",
+        "expressions",
+        'is_min=node.kind == "min"',
+        'is_min=node.kind == "max"',
+        on="Election BestCandidate raft",
+    ),
+    fault(
+        "a comprehension loses its last filter",
+        "expressions",
+        "for condition in loop.conditions:",
+        "for condition in loop.conditions[:-1] or loop.conditions:",
+        on="Election",
+    ),
+    fault(
+        "an outer loop loses its filter",
+        "expressions",
+        "and_(*guards, inner_guard), total_copies",
+        "and_(*(guards[:1] if loops[1:] else guards), inner_guard), total_copies",
+        on="Election raft",
+    ),
+    fault(
+        "a nested any() needs every element",
+        "expressions",
+        "exists(v, and_(c, self.evaluate(node.element))) for v, c, _",
+        "and_(exists(v, and_(c, e := self.evaluate(node.element))), self.loop_depth < 2 or for_all(v, implies(c, e)))"
+        " for v, c, _",
+        on="Election paxos raft",
+    ),
+    fault(
+        "all() of nothing disables a step",
+        "expressions",
+        "        return for_all(variables, body)\n",
+        '        return and_(for_all(variables, body), not hasattr(self, "writes") or exists(variables, guard))\n',
+        on="Election paxos raft",
+    ),
+    fault(
+        "the first match is the last",
+        "extrema",
+        "guard, variable)], None, is_min=True)",
+        "guard, variable)], None, is_min=False)",
+        on="Replication",
+    ),
+    # Statements
+    fault(
+        "a local ignores its branch",
+        "expressions",
+        "if slot in self.locals and live is not True:",
+        "if False:",
+        on="Replication raft",
+    ),
+    fault(
+        "a write ignores its innermost branch",
+        "statements",
+        "state, live = self.states[0], self.path_condition()",
+        "tests = [test for test in self.path if test is not True]\n"
+        "        state, live = self.states[0], and_(*(tests[:-1] or tests))",
+        on="Election raft",
+    ),
+    fault(
+        "a loop loses its writes",
+        "loops",
+        "return substitute(iterated(key), list(zip(self.variables, map(to_term, bindings), strict=True)))",
+        "return before(key)",
+        on="Election gossip:Convergence raft",
+    ),
+    fault(
+        "a loop sends nothing",
+        "loops",
+        "or_(before(item), exists(variables, iterated(item)))",
+        "before(item)",
+        on="Election",
+    ),
+    fault(
+        "a loop forgets the value that it returns",
+        "expressions",
+        "self.locals.keys() | locals_read_outside(self._root, loop)",
+        "self.locals.keys()",
+        on="AdoptsOlderVote Backoff",
+    ),
+    fault(
+        "a step never fails",
+        "statements",
+        "self.failures.append((site, and_(self.running, self.path_condition(), condition)))",
+        "pass",
+        on="Accounts",
+    ),
+    # Values and networks
+    fault(
+        "receiving removes every copy",
+        "statements",
+        "ite(int_lt(0, before), before - 1, 0)",
+        "0",
+        on="Accounts raft",
+    ),
+    fault(
+        "receiving leaves the message in its queue",
+        "fifo_channels",
+        "rest = sequences.remove_at(queue, 0)",
+        "rest = sequences.remove_at(queue, queue.length - 1)",
+        on="Channels",
+    ),
+    fault(
+        "None differs from a stored None",
+        "scalar_encodings",
+        "return or_(and_(not_(a.present), not_(b.present)), same_payload)",
+        "is_literal = isinstance(a.present, bool) or isinstance(b.present, bool)\n"
+        "        return or_(and_(is_literal, not_(a.present), not_(b.present)), same_payload)",
+        on="Election",
+    ),
+    fault(
+        "equal records may differ in the last field",
+        "scalar_encodings",
+        "return and_(*(field.equal(x, y) for field, x, y in zip(self.fields.values(), a, b, strict=True)))",
+        "same = [field.equal(x, y) for field, x, y in zip(self.fields.values(), a, b, strict=True)]\n"
+        "        return and_(*(same[:-1] or same))",
+        on="Election paxos raft",
+    ),
+    fault(
+        "one wide integer is encoded as its neighbor",
+        "scalar_encodings",
+        "    def literal(self, value: Any) -> Value:\n        return value\n\n    def initial(self, init: Any) -> Value:\n"
+        "        return self.theory.params.term(init)",
+        "    def literal(self, value: Any) -> Value:\n        return value + (value == 617)\n\n"
+        "    def initial(self, init: Any) -> Value:\n        return self.theory.params.term(init)",
+        on="Accounts",
+    ),
+]
+
+AXIOMS = [
+    fault(
+        "halves intersect",
+        "signature",
+        "int_lt(self.params.node_count(node), threshold + other_min)",
+        "int_lt(self.params.node_count(node), threshold + other_min + 1)",
+        on="Halves",
+    ),
+    fault(
+        "an empty quorum has a member",
+        "signature",
+        "if self.params.is_valid(int_lt(0, threshold)):",
+        "if True:",
+        on="Halves",
+    ),
+    fault("a count is positive", "sum_abstraction", "add(n >= 0, n.decl())", "add(n > 0, n.decl())", on="Halves"),
+    fault("a count misses a node", "sum_abstraction", "and_(total <= size,", "and_(total < size,", on="Halves"),
+    fault(
+        "sums are strictly monotonic",
+        "sum_abstraction",
+        "lo.constant <= hi.constant",
+        "lo.constant < hi.constant",
+        on="Accounts",
+    ),
+    fault(
+        "majorities of any two sets intersect",
+        "node_sets",
+        "claim = or_(self._differ_twice(voters, voters2), intersect)",
+        "claim = intersect",
+        on="Reconfiguration",
+    ),
+    fault(
+        "an integer never has its highest value",
+        "scalar_encodings",
+        "for_all(arguments, self.in_range(function(*arguments)))",
+        "for_all(arguments, self.in_range(function(*arguments) + 1))",
+        on="Election",
+    ),
+    fault("a node type has two nodes", "scalar_encodings", "minimum = 1\n", "minimum = 2\n", on="Election"),
+    fault(
+        "a maximum is assumed to be too high",
+        "background_axioms",
+        "z3.substitute(to_z3_bool(claim), (value, function(*free)))",
+        "z3.substitute(to_z3_bool(claim), (value, function(*free) - 1))",
+        on="Election",
+    ),
+]
+
+INITIAL_STATES = [
+    fault(
+        "a Boolean starts negated",
+        "scalar_encodings",
+        "return bool(self.theory.params.concrete_value(init))",
+        "return not self.theory.params.concrete_value(init)",
+        on="Election",
+    ),
+    fault(
+        "a set starts empty",
+        "collection_encodings",
+        "for member in items))",
+        "for member in items[:-1]))",
+        on="Channels",
+    ),
+    fault(
+        "an @init method is skipped",
+        "model_formulas",
+        "return tuple(encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))",
+        "steps = (encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))\n"
+        "        return tuple(dataclasses.replace(step, after=declared) for step in steps)",
+        on="Reconfiguration",
+    ),
+]
+
+CHECKPOINTS = [
+    fault(
+        "a part keeps the state of the step's start",
+        "step_parts",
+        "self.states[0][:] = self._state\n",
+        "self.states[0][:] = _arbitrary_state(self.theory, self.system)\n",
+        on="Handover",
+    ),
+    fault(
+        "a fact is assumed but not proved",
+        "step_parts",
+        "self.fact_fails = or_(self.fact_fails, and_(is_reached, is_false))",
+        "pass",
+        on="Handover",
+    ),
+    fault("later parts are lost", "step_parts", "if executor.has_started:", "if start is None:", on="Handover"),
+    fault(
+        "locals are computed from the state at the checkpoint",
+        "step_parts",
+        "first = before if start is None else _arbitrary_state(theory, system)",
+        "first = before",
+        on="Handover",
+    ),
+    fault(
+        "a part assumes the opposite of its fact",
+        "step_parts",
+        'self.exec_guard("require", self.evaluate(checkpoint_fact(node)), node.site)',
+        'self.exec_guard("require", not_(self.evaluate(checkpoint_fact(node))), node.site)',
+        on="Handover",
+    ),
+]
+
+# Both encoders have these, so only CPython can reveal them.
+SHARED = [
+    Fault("a return does not end its path", "quorate.smt.statements", "if has_jump:", "if False:", "Election"),
+    Fault(
+        "a require ignores its branch",
+        "quorate.smt.statements",
+        "blocks = and_(self.path_condition(), not_(holds))",
+        "blocks = not_(holds)",
+        "Election raft",
+    ),
+    Fault(
+        "max() ignores the second part of its key",
+        "quorate.compiler.lowering.aggregates",
+        "    keys = _split_key(key)\n",
+        "    keys = _split_key(key)[:1]\n",
+        "BestCandidate",
+    ),
+]
+
+FAULTS = {fault.name: fault for fault in (*FORMULAS, *AXIOMS, *INITIAL_STATES, *CHECKPOINTS, *SHARED)}
