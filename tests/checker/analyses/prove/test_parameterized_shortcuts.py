@@ -147,3 +147,26 @@ def test_capacities_are_checked_in_branches_that_only_other_sizes_take():
     result = prove_for_any(Outliers(), Outliers.model_properties(), ["top", "late"])
     assert [goal.name for goal in result.goals] == ["works"]
     assert {failure.variable for failure in result.assumptions.failures} == {"log", "seen", "network"}
+
+
+class CollidingKeys(Model):
+    """The dict lacks the key 1 if `k` is even."""
+
+    k = Param(1, minimum=0)
+    PARITY = k % 2
+    cells = Map(Int(0, 1), Int(0, 3), init=0)
+
+    @action
+    def fill(self):
+        self.cells = {0: 1, self.PARITY: 2}
+
+    @invariant
+    def first_is_low(self):
+        return self.cells[0] < 2
+
+
+def test_a_dict_key_that_depends_on_a_free_parameter_is_refused():
+    """Regression: the keys were checked for completeness at the parameter's current value only."""
+    assert ModelBuild(CollidingKeys).system().actions
+    with pytest.raises(LoadError):
+        ParameterizedSolver(ModelBuild(CollidingKeys), CollidingKeys.model_properties(), ["k"])
