@@ -212,6 +212,13 @@ FORMULAS = [
         on="Election raft",
     ),
     fault(
+        "a conditional write is lost",
+        "statements",
+        "ite(live, self._replace_at_path(kind, old, path, update), old)",
+        "ite(live is True, self._replace_at_path(kind, old, path, update), old)",
+        on="Counting",
+    ),
+    fault(
         "a loop loses its writes",
         "loops",
         "return substitute(iterated(key), list(zip(self.variables, map(to_term, bindings), strict=True)))",
@@ -273,10 +280,8 @@ FORMULAS = [
     fault(
         "one wide integer is encoded as its neighbor",
         "scalar_encodings",
-        "    def literal(self, value: Any) -> Value:\n        return value\n\n    def initial(self, init: Any) -> Value:\n"
-        "        return self.theory.params.term(init)",
-        "    def literal(self, value: Any) -> Value:\n        return value + (value == 617)\n\n"
-        "    def initial(self, init: Any) -> Value:\n        return self.theory.params.term(init)",
+        "return value\n\n    def initial(",
+        "return value + (value == 617)\n\n    def initial(",
         on="Accounts",
     ),
 ]
@@ -347,9 +352,8 @@ INITIAL_STATES = [
     fault(
         "an @init method is skipped",
         "model_formulas",
-        "return tuple(encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))",
-        "steps = (encode_action(self.theory, self.inits, n, declared, {}) for n in range(len(self.inits.actions)))\n"
-        "        return tuple(dataclasses.replace(step, after=declared) for step in steps)",
+        "if not self.inits.actions:",
+        "if True:",
         on="Reconfiguration",
     ),
 ]

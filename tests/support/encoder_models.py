@@ -1,6 +1,6 @@
 """Small models whose rarely taken paths use every construct of the encoder for any size.
 
-`encoder_faults` plants faults against them. Except for the last two, only their encoding matters, not their verdict.
+`encoder_faults` plants faults against them. Except for the last three, only their encoding matters, not their verdict.
 """
 
 from quorate import (
@@ -189,6 +189,22 @@ class Handover(Cluster):
         if had_token:
             checkpoint()
             self.count = 0
+
+
+class Counting(Cluster):
+    is_on = Map(Cluster.N, Bool(), init=False)
+    switches = Int(0, Cluster.top, init=0)
+
+    @action(n=Cluster.N)
+    def toggle(self, n):
+        require(self.switches < self.top)
+        self.switches += 1
+        if self.switches == self.top:
+            self.is_on[n] = True
+
+    @invariant
+    def is_bounded(self):
+        return self.switches <= self.top
 
 
 class AdoptsOlderVote(Paxos):

@@ -35,11 +35,11 @@ from quorate import (
 )
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.liveness import fair_actions
-from quorate.analyses.prove.liveness.attempt import LivenessProver
+from quorate.analyses.prove.liveness.attempt import LivenessProver, ProofWithdrawn
 from quorate.analyses.prove.liveness.claims import declared_claims
 from quorate.analyses.prove.parameterized import model_formulas
+from quorate.analyses.prove.parameterized.validation.rounds import SamplingRounds
 from quorate.compiler.build import as_build
-from quorate.data.errors import InternalError
 from quorate.data.reasons.liveness import DoesNotSettle, FairnessNotUsed, OutsideLivenessRule, PremiseNotUsed
 from quorate.data.verdict import FairAction, Holds, Inconclusive, Proved, Violated
 from quorate.host.deadline import Deadline
@@ -455,7 +455,7 @@ class GuardedWork(Workers):
     ids=["enabled too often", "enabled too rarely"],
 )
 def test_validation_catches_an_inexact_guard(cls, distort, module, monkeypatch):
-    """With the planted error the rule succeeds, so only the comparison with Python prevents a proof."""
+    """With the planted error the rule succeeds, so only validation prevents a proof."""
     encode = module.encode_action
 
     def distorted(theory, system, number, before, *rest):
@@ -464,5 +464,10 @@ def test_validation_catches_an_inexact_guard(cls, distort, module, monkeypatch):
         return dataclasses.replace(step, enabled=distort(step.enabled, tick))
 
     monkeypatch.setattr(module, "encode_action", distorted)
-    with pytest.raises(InternalError, match="disagrees with Python"):
+    with pytest.raises(ProofWithdrawn):
+        apply_rule(cls)
+    # The solver finds it without any sample.
+    monkeypatch.setattr(SamplingRounds, "run", lambda *_: None)
+    monkeypatch.setattr("quorate.analyses.prove.liveness.attempt.validate_idleness", lambda *_: None)
+    with pytest.raises(ProofWithdrawn):
         apply_rule(cls)

@@ -7,7 +7,7 @@ from quorate import Assume, Model, Node, Param, Set, action, invariant, require
 from quorate.analyses.prove.parameterized import prover, query_solver, scalar_encodings
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import DeclarationError, InternalError
+from quorate.data.errors import DeclarationError
 from quorate.data.proof_scope import ParameterRange
 
 
@@ -60,8 +60,8 @@ def test_a_node_type_has_its_minimum_size_and_no_more(minimum, symmetric, expect
 @pytest.mark.slow
 def test_validation_catches_a_minimum_size_that_is_too_large(monkeypatch):
     monkeypatch.setattr(scalar_encodings.SymmetricNodeEncoding, "_minimum_size", 3)
-    with pytest.raises(InternalError, match="disagrees with Python"):
-        attempt(group_of(2), ["nodes"])
+    result = attempt(group_of(2), ["nodes"])
+    assert (result.goals, result.mistranslation.subject) == ((), "the axioms")
 
 
 class ReadWrite(Model):

@@ -7,8 +7,8 @@ from quorate import Int, Map, Message, Model, Network, Node, Option, Param, Seq,
 from quorate.analyses.prove.parameterized import expressions, extrema, prover, query_solver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder
+from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import InternalError
 
 
 @pytest.fixture(autouse=True)
@@ -199,7 +199,7 @@ class Interleaved(Model):
 def test_validation_catches_a_wrong_selection(model, plant, monkeypatch):
     assert validate(model)["axioms"]
     plant(monkeypatch)
-    with pytest.raises(InternalError, match="encoding of .* is wrong"):
+    with pytest.raises(EncodingMismatch):
         validate(model)
 
 

@@ -26,6 +26,7 @@ from quorate.analyses.prove.parameterized import majorities, node_sets
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.validation.structure import FiniteStructure
+from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 
@@ -252,7 +253,7 @@ def test_validation_catches_a_false_intersection_axiom(monkeypatch):
 def test_validation_catches_a_tie_that_counts_as_a_majority(monkeypatch):
     encode = majorities._encode_majority
     monkeypatch.setattr(majorities, "_encode_majority", lambda *counts, allows_tie: encode(*counts, allows_tie=True))
-    with pytest.raises(InternalError, match="encoding of .* is wrong"):
+    with pytest.raises(EncodingMismatch):
         validate_fully(solver_for(Elect()), Elect(), [0])
 
 

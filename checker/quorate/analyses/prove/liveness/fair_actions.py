@@ -68,6 +68,11 @@ class FairStep:
         """The condition that no enabled step changes the state, which for fairness means that none is enabled."""
         return self.is_idle(self.solver.stutters, range(len(self.solver.before)))
 
+    @cached_property
+    def guard(self) -> BoolTerm:
+        """The condition that the step is enabled for the arguments of `solver.transition`, for validation."""
+        return self._encode(self.solver.before, self.solver.transition(self.number).arguments).enabled
+
     def is_useful(self, state: list[Value], is_quiet: StepTest) -> BoolTerm:
         """Return the condition that the step with `arguments` is enabled in `state`, and is not quiet."""
         step = self._encode(state, self.arguments)

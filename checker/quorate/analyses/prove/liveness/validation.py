@@ -38,8 +38,8 @@ def validate_idleness(solver: LivenessSolver, model: Model, fair_steps: Sequence
             break
         sampler = InstanceSampler(instance_of_size(model, free, size, comparison.random) or model, comparison.random)
         comparison.use(sampler)
-        for index in dict.fromkeys(fair.number for fair in fair_steps):
-            subject = ActionSubject(index, solver.system.actions[index], is_for_liveness=True, is_fair=True)
+        for index, guard in {fair.number: fair.guard for fair in fair_steps}.items():
+            subject = ActionSubject(index, solver.system.actions[index], is_for_liveness=True, fair_guard=guard)
             parts = [fair for fair in fair_steps if fair.name == subject.code.name]
             # Random states rarely enable an action, so add the states around one of its steps.
             found = sampler.sample_step(subject.code, STEP_ATTEMPTS)

@@ -12,20 +12,21 @@ from quorate.compiler.ir_walk import read_set, write_set
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
 from quorate.language.state import State
+from quorate.smt.terms import BoolTerm
 
 
 @dataclass(frozen=True, eq=False)
 class ActionSubject:
     """The action at `index` in the parameterized system.
 
-    A liveness proof also relies on the condition that `within` prunes a step (`is_for_liveness`), and on the exact
-    guard of an action whose fairness it uses (`is_fair`).
+    A liveness proof also relies on the condition that `within` prunes a step (`is_for_liveness`). If it uses
+    the action's fairness, `fair_guard` must be true exactly where the action is enabled.
     """
 
     index: int
     code: ir.ActionIR
     is_for_liveness: bool = False
-    is_fair: bool = False
+    fair_guard: BoolTerm | None = None
 
     @property
     def name(self) -> str:

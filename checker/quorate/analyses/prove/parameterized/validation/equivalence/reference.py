@@ -17,10 +17,13 @@ from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.smt import collections as coll
 from quorate.smt.encoding import SymbolicState, symbolic_state
-from quorate.smt.statements import SymbolicExecutor, SymbolicStep, encode_action, evaluate_property
+from quorate.smt.statements import SymbolicExecutor, SymbolicStep, encode_action
 from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_
 from quorate.smt.type_encodings import encoder_for
 from quorate.smt.values import Value
+
+FULL_COLLECTION = -1
+"""The site of an exceeded capacity. A conversion of a collection has one site for that and for an item out of range."""
 
 
 @dataclass(frozen=True)
@@ -63,19 +66,20 @@ class FixedSizeReference:
     def step(self, index: int, before: list[Value]) -> tuple[SymbolicStep, list[Snapshot]]:
         """Encode an action. Return its step, and the states at its checkpoints in the order of execution."""
         snapshots: list[Snapshot] = []
-        executor = functools.partial(_CheckpointRecorder, snapshots)
+        executor = functools.partial(_ReferenceExecutor, snapshots)
         return encode_action(self.system, index, before, "argument.", make_executor=executor), snapshots
 
     def holds(self, goal: int, new: list[Value], old: list[Value]) -> tuple[BoolTerm, BoolTerm]:
         """Return the conditions that a property is true without an error, and that it exceeds a limit of the search."""
         system = self._system_with(goal)
-        value, faults = evaluate_property(system, system.properties[0], [new, old])
-        exceeds_limit = or_(*(when for site, when in faults if system.sites[site].kind in UNENCODED_FAULTS))
-        return and_(value, *(not_(when) for _, when in faults)), exceeds_limit
+        executor = _ReferenceExecutor([], system, [new, old])
+        value = executor.evaluate(system.properties[0].condition)
+        exceeds_limit = or_(*(when for site, when in executor.faults if _is_limit(system, site)))
+        return and_(value, *(not_(when) for _, when in executor.faults)), exceeds_limit
 
     def fails(self, step: SymbolicStep) -> BoolTerm:
         """Return the condition for one of the step's faults that the parameterized encoding must have too."""
-        return or_(*(when for site, when in step.faults if self.system.sites[site].kind not in UNENCODED_FAULTS))
+        return or_(*(when for site, when in step.faults if not _is_limit(self.system, site)))
 
     def is_transient(self, values: list[Value]) -> BoolTerm:
         """Return the condition that the network's `late=` bound, which proofs omit, prunes steps in this state."""
@@ -85,9 +89,15 @@ class FixedSizeReference:
         network = values[list(self.model._meta.variables).index(bound.network)]
         return network is not None and int_lt(bound.limit, coll.length(bound.kind.contents, network))
 
-    def encode(self, state: State) -> list[Value]:
-        pairs = zip(self.system.variables, state._values, strict=True)
-        return [encoder_for(kind).encode(value) for (_, kind), value in pairs]
+    def pinned(self, name: str, state: State) -> tuple[list[Value], BoolTerm]:
+        """Return an arbitrary state with this name, and the condition that it equals `state`."""
+        values = symbolic_state(self.model, self.system, f"{name}.").values
+        return values, self.equals(values, state)
+
+    def equals(self, values: list[Value], state: State) -> BoolTerm:
+        encoders = [encoder_for(kind) for _, kind in self.system.variables]
+        triples = zip(encoders, values, state._values, strict=True)
+        return and_(*(encoder.equal(value, encoder.encode(native)) for encoder, value, native in triples))
 
     def decode(self, values: list[Value], solution: Any, others: State) -> State:
         """Return the state that a z3 model describes. A variable whose value is None is taken from `others`."""
@@ -101,7 +111,14 @@ class FixedSizeReference:
         return {choice.name: encoder_for(choice.domain.type).decode(value, solution) for choice, value in pairs}
 
 
-class _CheckpointRecorder(SymbolicExecutor):
+def _is_limit(system: ir.System, site: int) -> bool:
+    """Return True for a fault that only a bounded collection or integer has."""
+    return site == FULL_COLLECTION or system.sites[site].kind in UNENCODED_FAULTS
+
+
+class _ReferenceExecutor(SymbolicExecutor):
+    """An executor that records the state at each checkpoint, and gives full collections their own site."""
+
     def __init__(self, snapshots: list[Snapshot], system: ir.System, states: Sequence[list[Value]]) -> None:
         super().__init__(system, states)
         self._snapshots = snapshots
@@ -110,3 +127,6 @@ class _CheckpointRecorder(SymbolicExecutor):
         if self.system.sites[site].kind == CHECKPOINT:
             self._snapshots.append(Snapshot(self.path_condition(), list(self.states[0])))
         super().exec_guard(kind, holds, site)
+
+    def add_element_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
+        return super().add_element_checked(kind, items, value, FULL_COLLECTION)
