@@ -43,7 +43,7 @@ def test_without_a_fault_every_subject_is_decided(model):
     assert result.outcomes
     assert result.coverage().undecided == ()
     assert result.coverage().reduced == ()
-    assert result.uncompared_actions() == ()
+    assert result.uncompared() == ()
 
 
 @pytest.mark.parametrize(("name", "model"), [pytest.param(name, model, marks=tier(model)) for name, model in PAIRS])

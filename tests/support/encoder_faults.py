@@ -195,7 +195,21 @@ FORMULAS = [
         "guard, variable)], None, is_min=False)",
         on="Replication",
     ),
+    fault(
+        "the maximum of nothing does not exist",
+        "extrema",
+        "attained.append(is_empty if default is None else and_(is_empty, equal_terms(best, default)))",
+        "pass",
+        on="Election",
+    ),
     # Statements
+    fault(
+        "a step depends on a variable that it does not read",
+        "statements",
+        "and_(*preconditions, executor.running)",
+        'and_(*preconditions, executor.running, action.name != "tick" or executor.states[1][0] != 617)',
+        on="Accounts",
+    ),
     fault(
         "a local ignores its branch",
         "expressions",
@@ -352,8 +366,8 @@ INITIAL_STATES = [
     fault(
         "an @init method is skipped",
         "model_formulas",
-        "if not self.inits.actions:",
-        "if True:",
+        "encode_action(self.theory, self.inits, n, declared, {})",
+        "dataclasses.replace(encode_action(self.theory, self.inits, n, declared, {}), after=declared)",
         on="Reconfiguration",
     ),
 ]

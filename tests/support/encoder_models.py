@@ -120,8 +120,14 @@ class BestCandidate(Model):
 
 class Accounts(Cluster):
     Payment = Message(dst=Cluster.N, amount=Int(1, 2))
+    reserve = Int(0, 1000, init=0)
+    is_open = Bool(init=True)
     balance = Map(Cluster.N, Int(0, 1000), init=2)
     network = Network(Payment, duplicates=False, capacity=2)
+
+    @action
+    def tick(self):
+        self.is_open = not self.is_open
 
     @receive(Payment)
     def book(self, m):

@@ -110,7 +110,7 @@ class ProofResult(Renderable):
 
     @property
     def uncompared(self) -> tuple[str, ...]:
-        """The live actions whose encoding the validation of some proof could not compare with Python."""
+        """The live actions and undecided properties that the validation of some proof could not compare with Python."""
         return tuple(dict.fromkeys(name for proof in self._proofs() for name in proof.uncompared))
 
     @property

@@ -56,8 +56,12 @@ class Deadline:
             _ACTIVE_DEADLINE.reset(token)
 
 
+class WorkLimitExceeded(Exception):  # noqa: N818 - an outcome, not an error
+    """The exception that ends work at its `WorkLimit`. Unlike `DeadlineExceeded`, it is reproducible."""
+
+
 class WorkLimit(Deadline):
-    """A deadline that expires after `steps` checks, and so at the same point on every machine."""
+    """A limit of `steps` checks, which is reached at the same point on every machine."""
 
     def __init__(self, steps: int, interrupted: Callable[[], bool] = lambda: False) -> None:
         super().__init__(None, interrupted)
@@ -66,7 +70,7 @@ class WorkLimit(Deadline):
     def check(self) -> None:
         self.steps_left -= 1
         if self.steps_left < 0:
-            raise DeadlineExceeded
+            raise WorkLimitExceeded
         # A step is much shorter than a call of `interrupted` may be.
         if self.steps_left % STEPS_PER_POLL == 0:
             super().check()

@@ -80,6 +80,10 @@ class ProofCache:
         cached.found = lemmas or cached.found
         self.write(cached)
 
+    def withdraw(self) -> None:
+        """Forget the stored proofs, because validation has found the model to be mistranslated."""
+        self.write(CachedProofs(found=self.read().found))
+
     def _instance_entry(self) -> CacheEntry:
         """Return the instance's entry, or none if the model does not compile or has too many initial states."""
         build, model = self.build, self.build.model

@@ -31,7 +31,7 @@ def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
     for values, subjects in by_values.items():
         yield f"Validation compared {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
     if result.uncompared:
-        yield f"Validation found no step to compare with Python for {join_names(result.uncompared)}"
+        yield f"Validation could not compare {join_names(result.uncompared)} with Python"
 
 
 def _count(subjects: Sequence[str]) -> str:

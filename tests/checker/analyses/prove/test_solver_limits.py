@@ -44,7 +44,7 @@ def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
     monkeypatch.setattr(InstanceSampler, "run_action", lambda *_: None)
     result = prove(Lock, unbounded=["Client"])
     assert result.uncompared == ("acquire",)
-    assert "no step to compare with Python for acquire" in str(result)
+    assert "could not compare acquire with Python" in str(result)
 
 
 @invariant(uses=[])

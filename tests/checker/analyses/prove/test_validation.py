@@ -4,6 +4,7 @@ import re
 from enum import Enum
 
 import pytest
+from encoder_models import Accounts
 from validating import skip_validation, validate_fully
 
 import quorate
@@ -34,9 +35,11 @@ from quorate.analyses.prove.parameterized import (
     sum_abstraction,
 )
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.analyses.prove.parameterized.validation.validate import list_subjects, validate_encoding
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.verdict import Proved
+from quorate.host import deadline
 from quorate.language.types import SeqType
 from quorate.smt.terms import int_lt
 
@@ -346,3 +349,59 @@ def test_model_that_needs_concrete_sizes_is_refused_without_an_error():
 def test_violation_that_needs_five_nodes_is_found():
     result = quorate.prove(Power, for_any=["nodes"])
     assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)
+
+
+class Copies(Nodes):
+    """`save` would exceed the length of `saved` in an unreachable state."""
+
+    size = Param(2, minimum=1)
+    log = Seq(Nodes.N, size + 1, init=())
+    saved = Seq(Nodes.N, size, init=())
+    group = Set(Nodes.N, init=set())
+    few = Set(Nodes.N, capacity=1, init=set())
+
+    @action
+    def save(self):
+        self.saved = self.log
+
+    @action(n=Nodes.N)
+    def insert(self, n):
+        self.log.insert(0, n)
+
+    @action
+    def unite(self):
+        self.few |= self.group
+
+
+class Auction(Nodes):
+    Bid = Record(bidder=Nodes.N, price=Int(0, 500), is_urgent=Bool())
+    bids = Set(Bid, capacity=2, init=set())
+    winner = Option(Bid, init=None)
+
+    @action
+    def close(self):
+        require(self.bids)
+        self.winner = max(self.bids, key=lambda bid: bid.price)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", [Copies, Auction])
+def test_a_full_collection_or_a_tie_is_no_mismatch(model):
+    solver = ParameterizedSolver(ModelBuild(model), [], list(model.parameters()))
+    assert not any(solver.step_errors())
+    assert validate_fully(solver, model(), []).uncompared() == ()
+
+
+def test_an_expired_deadline_is_not_taken_for_the_limit_on_work():
+    """The subject would be stored as too large."""
+
+    def interrupted():
+        if isinstance(deadline._ACTIVE_DEADLINE.get(), deadline.WorkLimit):
+            raise deadline.DeadlineExceeded
+        return False
+
+    solver = ParameterizedSolver(ModelBuild(Accounts), [], ["nodes"])
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(deadline, "STEPS_PER_POLL", 1)
+        with pytest.raises(deadline.DeadlineExceeded):
+            validate_encoding(solver, ModelBuild(Accounts), list_subjects(solver, []), interrupted=interrupted)

@@ -140,6 +140,23 @@ def test_a_mistranslation_in_a_liveness_proof_withdraws_the_invariants_too(quora
     assert not data["properties"][0]["proof"]["for_any"]
 
 
+def test_check_does_not_show_a_withdrawn_proof(quorate, monkeypatch):
+    def is_shown_for_any_size():
+        data = json.loads(quorate("check", "lock.py", "--format", "json").out)
+        [exclusive] = [item for item in data["properties"] if item["name"] == "exclusive"]
+        return exclusive["proof"] is not None and exclusive["proof"]["for_any"]
+
+    proof_data(quorate, "lock.py")
+    assert is_shown_for_any_size()
+    monkeypatch.setattr("quorate.analyses.prove.liveness.fair_actions.FairStep.guard", True)
+    monkeypatch.setattr(
+        "quorate.analyses.prove.parameterized.validation.shared_faults._fixed_size_disagrees", lambda *_: True
+    )
+    _, data = proof_data(quorate, "lock.py")
+    assert data["validation"]["mistranslation"]["is_shared"]
+    assert not is_shown_for_any_size()
+
+
 def test_a_proof_whose_validation_is_stopped_does_not_count(validated):
     result = prove(encoder_models.Counting, unbounded=["nodes"], workers=1, interrupted=lambda: bool(validated))
     assert result.exit_code == 20

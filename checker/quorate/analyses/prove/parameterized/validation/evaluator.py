@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 import operator
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any, TypeAlias
 
 from quorate.analyses.prove.parameterized.validation.terms import TermNode
@@ -198,6 +198,32 @@ class FormulaEvaluator(ABC):
         fixed = [(i, self.evaluate(arg, env)) for i, arg in enumerate(term.args) if rows and not arg.free & unbound]
         self.work += len(rows)
         return {row[column or 0] for row in rows if all(row[i] == value for i, value in fixed)}
+
+
+def equated_terms(
+    claim: TermNode,
+    env: Environment,
+    instances: Callable[[tuple[str, ...], TermNode, bool, Environment], Iterable[Environment]],
+    index: int = 0,
+) -> Iterator[tuple[TermNode, Environment]]:
+    """Yield the terms with which the definition of an extremum equates its result, the variable `index`.
+
+    `instances` extends an environment by the values of a quantifier's variables that may satisfy a guard.
+    """
+    if not claim.free >> index & 1:
+        return
+    if claim.op in ("and", "or"):
+        for part in claim.args:
+            yield from equated_terms(part, env, instances, index)
+    elif claim.op == "exists":
+        body = claim.args[0]
+        inner_index = index + len(claim.data)
+        conjuncts = body.args if body.op == "and" else (body,)
+        guard = TermNode("and", tuple(part for part in conjuncts if not part.free >> inner_index & 1))
+        for inner in instances(claim.data, guard, True, env):
+            yield from equated_terms(body, inner, instances, inner_index)
+    elif claim.op == "==":
+        yield from ((side, env) for side in claim.args if not side.free >> index & 1)
 
 
 def isolate_variable(

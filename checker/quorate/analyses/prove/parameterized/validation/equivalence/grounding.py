@@ -7,7 +7,7 @@ meaning, not that of their axioms.
 from __future__ import annotations
 
 import functools
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from quorate.analyses.prove.parameterized.scalar_encodings import CONTENTS_PREFIX
@@ -36,7 +36,7 @@ from quorate.analyses.prove.parameterized.validation.equivalence.correspondence 
 )
 from quorate.analyses.prove.parameterized.validation.equivalence.quantifiers import QuantifierExpander
 from quorate.analyses.prove.parameterized.validation.equivalence.tables import Tables
-from quorate.analyses.prove.parameterized.validation.evaluator import Environment, SampleUndecided
+from quorate.analyses.prove.parameterized.validation.evaluator import Environment, SampleUndecided, equated_terms
 from quorate.analyses.prove.parameterized.validation.structure import ABSTRACTED_PREFIX
 from quorate.analyses.prove.parameterized.validation.terms import TermNode
 from quorate.host.deadline import check_deadline
@@ -45,19 +45,33 @@ from quorate.smt.type_encodings import all_values, encoder_for
 ZERO = TermNode("literal", data=0)
 
 
+class MissingVariable(Exception):  # noqa: N818 - a request, not an error
+    """Raised when a formula reads the state variable `index`, although its code does not."""
+
+    def __init__(self, index: int) -> None:
+        super().__init__(index)
+        self.index = index
+
+
 class Grounder(QuantifierExpander):
     """An evaluator of `TermNode`s, in which `tables` interprets the functions of the state and the arguments.
 
     `guesses` has the truth values of the conditions that the encoder abstracts away, as in `truth_assignments`.
+    `variable_of` has the state variable that each function encodes. Reading one without a table raises MissingVariable.
     """
 
-    def __init__(self, correspondence: Correspondence, tables: Tables, guesses: dict[str, bool]) -> None:
+    def __init__(
+        self, correspondence: Correspondence, tables: Tables, guesses: dict[str, bool], variable_of: Mapping[str, int]
+    ) -> None:
         self.correspondence = correspondence
         self.structure = correspondence.structure
         self.tables = tables
         self.guesses = guesses
         self.has_broken_tie = False
         """True if a choice term took the first of several possible values, which need not be Python's."""
+        self.contradictions: list[Bit] = []
+        """For each extremum, the condition that no number satisfies its definition. Its axiom would prove anything."""
+        self._variable_of = variable_of
         self._memo: dict[Any, Symbolic] = {}
         self._domains: dict[str, list[Symbolic]] = {}
 
@@ -129,6 +143,7 @@ class Grounder(QuantifierExpander):
         if name not in self.structure.sparse:
             return None
         if not name.startswith(CONTENTS_PREFIX):
+            self._require_table(name)
             return [keys for keys, _, _ in self.tables[name].rows] if name in self.tables else []
         if term.args[0].free & unbound:
             return None
@@ -142,6 +157,7 @@ class Grounder(QuantifierExpander):
     def _apply(self, name: str, arguments: tuple[Symbolic, ...]) -> Symbolic:
         if name in self.tables:
             return self.tables[name].lookup(arguments)
+        self._require_table(name)
         if name in self.structure.definitions:
             return self._define(name, arguments)
         if name.startswith(ABSTRACTED_PREFIX):
@@ -149,6 +165,10 @@ class Grounder(QuantifierExpander):
         if name.startswith(CONTENTS_PREFIX):
             return lift(lambda collection: _contents(collection, name, arguments[1:]), arguments[:1])
         return self.structure.default_value(name, has_arguments=bool(arguments))
+
+    def _require_table(self, name: str) -> None:
+        if name in self._variable_of and name not in self.tables:
+            raise MissingVariable(self._variable_of[name])
 
     def _define(self, name: str, arguments: tuple[Symbolic, ...]) -> Symbolic:
         """Evaluate a symbol of `FiniteStructure.definitions`."""
@@ -168,8 +188,7 @@ class Grounder(QuantifierExpander):
             case "total":
                 return self._total(data[1:], body, is_count=data[0])
             case "described" if data == "Int":
-                candidates = dict.fromkeys([0, *self._equated_values(body, (*arguments, None), 0)])
-                return first_of(((self.evaluate(body, (*arguments, value)), value) for value in candidates), 0)
+                return self._extremum(body, arguments)
             case "described":
                 return _DescribedCollection(self, body, arguments)
             case "chosen":
@@ -190,20 +209,14 @@ class Grounder(QuantifierExpander):
             visited.append(env)
         return total(summands)
 
-    def _equated_values(self, claim: TermNode, env: Environment, index: int) -> Iterator[Symbolic]:
-        """Yield the values with which the definition of an extremum equates its result, the variable `index`."""
-        if not claim.free >> index & 1:
-            return
-        if claim.op in ("and", "or"):
-            for part in claim.args:
-                yield from self._equated_values(part, env, index)
-        elif claim.op == "exists":
-            for inner in self.instances(claim.data, claim.args[0], True, env, 1 << index):
-                yield from self._equated_values(claim.args[0], inner, index + len(claim.data))
-        elif claim.op == "==":
-            for side in (side for side in claim.args if not side.free >> index & 1):
-                value = self.evaluate(side, env)
-                yield from (constant for constant, _ in cases_of(value)) if is_listable(value) else [value]
+    def _extremum(self, claim: TermNode, arguments: tuple[Symbolic, ...]) -> Symbolic:
+        candidates: dict[Symbolic, None] = {0: None}
+        for term, env in equated_terms(claim, (*arguments, None), self.instances):
+            value = self.evaluate(term, env)
+            candidates |= dict.fromkeys(dict(cases_of(value)) if is_listable(value) else [value])
+        options = [(self.evaluate(claim, (*arguments, value)), value) for value in candidates]
+        self.contradictions.append(negate(any_of(satisfies for satisfies, _ in options)))
+        return first_of(options, 0)
 
     def _choose(self, sort: str, condition: TermNode, arguments: tuple[Symbolic, ...]) -> Symbolic:
         """Return the first value that satisfies `condition`, as Python does for nodes and numbers."""

@@ -51,12 +51,10 @@ class QuantifierExpander(ABC):
         """Return all arguments at which the function that `term` applies can differ from False or 0, if it has few."""
 
     def instances(
-        self, sorts: tuple[str, ...], body: TermNode, polarity: bool, env: Environment, unbound: int = 0
+        self, sorts: tuple[str, ...], body: TermNode, polarity: bool, env: Environment
     ) -> Iterator[Environment]:
-        """Yield extensions of `env` by values of `sorts` that include all in which `body` evaluates to `polarity`.
-        The variables `unbound` of `env` stay unassigned."""
-        wanted = (1 << len(sorts)) - 1
-        return self._expand(sorts, body, polarity, env + (None,) * len(sorts), unbound << len(sorts) | wanted)
+        """Yield extensions of `env` by values of `sorts` that include all in which `body` evaluates to `polarity`."""
+        return self._expand(sorts, body, polarity, env + (None,) * len(sorts), _mask(range(len(sorts))))
 
     def _expand(
         self, sorts: tuple[str, ...], body: TermNode, polarity: bool, env: Environment, unbound: int
@@ -66,7 +64,7 @@ class QuantifierExpander(ABC):
         if not indices:
             yield env
             return
-        bindings = self._witnesses(body, polarity, env, unbound, _mask(indices))
+        bindings = self._witnesses(body, polarity, env, unbound)
         if bindings is None:
             index = next((index for index in indices if sorts[-1 - index] != "Int"), None)
             if index is not None:
@@ -84,22 +82,20 @@ class QuantifierExpander(ABC):
 
     # -- variables that an equation or a table determines
 
-    def _witnesses(self, term: TermNode, polarity: bool, env: Environment, unbound: int, wanted: int) -> Witnesses:
+    def _witnesses(self, term: TermNode, polarity: bool, env: Environment, unbound: int) -> Witnesses:
         if not term.free & unbound:
             return [] if self.evaluate(term, env) is (not polarity) else None
-        if not term.free & wanted:
-            return None
         check_deadline()
         op, args = term.op, term.args
         if op == "not":
-            return self._witnesses(args[0], not polarity, env, unbound, wanted)
+            return self._witnesses(args[0], not polarity, env, unbound)
         if op in ("and", "or"):
-            parts = (self._witnesses(arg, polarity, env, unbound, wanted) for arg in args)
+            parts = (self._witnesses(arg, polarity, env, unbound) for arg in args)
             return _of_conjunction(parts) if (op == "and") == polarity else _of_disjunction(parts)
         if (cases := _split_branches(term, polarity, unbound)) is not None:
-            return self._witnesses(cases, True, env, unbound, wanted)
+            return self._witnesses(cases, True, env, unbound)
         if op == "apply" and polarity:
-            return self._table_witnesses(term, env, unbound, wanted)
+            return self._table_witnesses(term, env, unbound)
         for relation, side, other in _comparisons(term, polarity, unbound):
             if side.op == "variable" and relation == "==":
                 return [{side.data: self.evaluate(other, env)}]
@@ -107,11 +103,11 @@ class QuantifierExpander(ABC):
                 other.op == "literal" and isinstance(other.data, int) and not BUILTINS[relation](0, other.data)
             )
             if side.op == "apply" and excludes_zero:
-                return self._table_witnesses(side, env, unbound, wanted)
+                return self._table_witnesses(side, env, unbound)
         return None
 
-    def _table_witnesses(self, term: TermNode, env: Environment, unbound: int, wanted: int) -> Witnesses:
-        columns = {arg.data: n for n, arg in enumerate(term.args) if arg.op == "variable" and wanted >> arg.data & 1}
+    def _table_witnesses(self, term: TermNode, env: Environment, unbound: int) -> Witnesses:
+        columns = {arg.data: n for n, arg in enumerate(term.args) if arg.op == "variable" and unbound >> arg.data & 1}
         rows = self.support(term, env, unbound) if columns else None
         if rows is None:
             return None

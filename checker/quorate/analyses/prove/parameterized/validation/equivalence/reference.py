@@ -15,6 +15,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.checkpoints import CHECKPOINT
 from quorate.language.properties.base import Property
 from quorate.language.state import State
+from quorate.language.types import Type
 from quorate.smt import collections as coll
 from quorate.smt.encoding import SymbolicState, symbolic_state
 from quorate.smt.statements import SymbolicExecutor, SymbolicStep, encode_action
@@ -23,7 +24,8 @@ from quorate.smt.type_encodings import encoder_for
 from quorate.smt.values import Value
 
 FULL_COLLECTION = -1
-"""The site of an exceeded capacity. A conversion of a collection has one site for that and for an item out of range."""
+BAD_ITEM = -2
+"""Sites for a full collection and for an item out of range. The conversion of a collection has one site for both."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +115,7 @@ class FixedSizeReference:
 
 def _is_limit(system: ir.System, site: int) -> bool:
     """Return True for a fault that only a bounded collection or integer has."""
-    return site == FULL_COLLECTION or system.sites[site].kind in UNENCODED_FAULTS
+    return site == FULL_COLLECTION or (site != BAD_ITEM and system.sites[site].kind in UNENCODED_FAULTS)
 
 
 class _ReferenceExecutor(SymbolicExecutor):
@@ -130,3 +132,7 @@ class _ReferenceExecutor(SymbolicExecutor):
 
     def add_element_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
         return super().add_element_checked(kind, items, value, FULL_COLLECTION)
+
+    def convert(self, value: Value, source: Type, target: Type, site: int) -> Value:
+        is_item = source != target and site != BAD_ITEM and self.system.sites[site].kind == "capacity"
+        return super().convert(value, source, target, BAD_ITEM if is_item else site)
