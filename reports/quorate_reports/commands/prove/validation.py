@@ -16,20 +16,20 @@ def describe_mistranslation(mistranslation: Mistranslation) -> str:
 
 
 def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
-    """Yield the gaps in the validation of a proof. Only `verbose` lines name the actions and properties."""
+    """Yield the gaps in the validation of a proof. Subjects that it covered in part are counted, unless `verbose`."""
     if verbose and result.mistranslation is not None:
-        yield f"The encoding of {result.mistranslation.subject} is wrong: {result.mistranslation.detail}"
+        yield f"Validation of {result.mistranslation.subject} failed: {result.mistranslation.detail}"
     if undecided := result.validation.undecided:
-        yield f"Validation compared {_count(undecided)} only on samples{_listing(undecided, verbose=verbose)}"
+        yield f"z3 could not validate the encoding of {_count(undecided)}{_listing(undecided, verbose=verbose)}"
     by_values: dict[str, list[str]] = {}
     for subject, values in result.validation.reduced:
         by_values.setdefault(values, []).append(subject)
     if len(by_values) > 1 and not verbose:
         subjects = list(dict(result.validation.reduced))
         values = max(by_values, key=lambda values: len(by_values[values]))
-        by_values = {f"lower values, such as {values}": subjects}
+        by_values = {f"smaller values than usual, such as {values}": subjects}
     for values, subjects in by_values.items():
-        yield f"Validation compared {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
+        yield f"z3 validated the encoding of {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
     if result.uncompared:
         yield f"Validation could not compare {join_names(result.uncompared)} with Python"
 

@@ -80,11 +80,11 @@ def validated(monkeypatch):
     return names
 
 
-def too_large_if(monkeypatch, condition):
+def undecided_if(monkeypatch, condition):
     check = queries.EquivalenceChecker.check
 
     def limited(self, subject):
-        return queries.TooLarge() if condition(subject, self.reference.model) else check(self, subject)
+        return queries.Undecided() if condition(subject, self.reference.model) else check(self, subject)
 
     monkeypatch.setattr(queries.EquivalenceChecker, "check", limited)
 
@@ -165,23 +165,29 @@ def test_a_proof_whose_validation_is_stopped_does_not_count(validated):
 
 
 def test_undecided_and_reduced_subjects_are_counted_and_listed(quorate, monkeypatch):
-    too_large_if(monkeypatch, lambda subject, model: subject.name == "action release")
-    too_large_if(monkeypatch, lambda subject, model: subject.name == "property exclusive" and model.top > 1)
+    undecided_if(monkeypatch, lambda subject, model: subject.name == "action release")
+    undecided_if(monkeypatch, lambda subject, model: subject.name == "property exclusive" and model.top > 1)
     arguments = ("lock.py", "--only", "exclusive")
     code, data = proof_data(quorate, *arguments)
     assert code == 0
     assert data["validation"]["undecided"] == ["action release"]
     assert data["validation"]["reduced"] == [{"subject": "property exclusive", "parameters": "top=1"}]
     brief = quorate("prove", *arguments, "--workers", 1).out
-    assert "compared 1 action only on samples (-v" in brief
-    assert "compared 1 property only with top=1 (-v" in brief
+    assert "could not validate the encoding of 1 action (-v" in brief
+    assert "of 1 property only with top=1 (-v" in brief
     verbose = quorate("prove", *arguments, "--workers", 1, "-v").out
-    assert "only on samples: release" in verbose
+    assert "of 1 action: release" in verbose
     assert "only with top=1: exclusive" in verbose
 
 
+def test_lower_values_with_three_nodes_alone_are_reported(quorate, monkeypatch):
+    undecided_if(monkeypatch, lambda subject, model: subject.name == "action release" and model.nodes * model.top == 6)
+    _, data = proof_data(quorate, "lock.py", "--only", "exclusive")
+    assert data["validation"]["reduced"] == [{"subject": "action release", "parameters": "nodes=2, or with top=1"}]
+
+
 def test_an_undecided_subject_is_compared_with_python(quorate, monkeypatch):
-    too_large_if(monkeypatch, lambda subject, model: isinstance(subject, ActionSubject))
+    undecided_if(monkeypatch, lambda subject, model: isinstance(subject, ActionSubject))
     monkeypatch.setattr(validate.SamplingRounds, "run", lambda *_: None)
     FAULTS["a conditional write is lost"].plant(monkeypatch)
     _, data = proof_data(quorate, f"{encoder_models.__file__}:Counting")
@@ -189,7 +195,7 @@ def test_an_undecided_subject_is_compared_with_python(quorate, monkeypatch):
 
 
 def test_an_edit_validates_only_what_it_changes_and_decides_nothing_else(quorate, project, validated, monkeypatch):
-    too_large_if(monkeypatch, lambda subject, model: subject.name == "action release")
+    undecided_if(monkeypatch, lambda subject, model: subject.name == "action release")
     (project / "quorate.toml").write_text(SUITE.format(model="lock.py") + 'properties = ["exclusive"]\n')
     assert quorate("test", "--workers", 1).code == 0
     assert validated == ["action acquire", "action release", "property exclusive"]

@@ -103,7 +103,6 @@ class SamplingRounds:
             random.size = size
             self.structure.max_interval_length = MAX_INTERVAL_LENGTH + min(size, MAX_COST)
             self._run_round(instance, starts=LARGE_STARTS)
-            self.comparison.counts["large instances"] += 1
 
     def _check_excluded(self, model: Model, values: Mapping[str, int]) -> None:
         """Check that the reported scope does not cover parameter values at which the model does not load."""

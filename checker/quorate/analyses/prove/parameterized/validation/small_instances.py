@@ -15,7 +15,7 @@ MAX_VALUE = 7
 MAX_RELATED = 5
 """The most parameters whose values are varied together for that."""
 MAX_ATTEMPTS = 8
-"""The most instances that may fail to load before the model's own values are used."""
+"""The most instances that may fail to load before only the node count is changed."""
 COST_OF_LOWERING = 3
 """A value below the target may switch code off, so it counts as much as this many steps above the target."""
 

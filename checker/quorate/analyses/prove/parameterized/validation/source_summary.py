@@ -33,20 +33,20 @@ DIRECT_METHODS = frozenset({"add", "append", "clear", "discard", "of", "send"})
 class SourceSummary:
     """The `fingerprint` of a subject's source, and the indices of the state `variables` that it may access.
 
-    `has_lowered_code` means that the compiler, or the executor that both encoders share, rewrites a part of it. The
+    `has_shared_code` means that the compiler, or the executor that both encoders share, rewrites a part of it. The
     solver cannot notice a fault there, because both encodings would have it.
     """
 
     fingerprint: str
     variables: tuple[int, ...]
-    has_lowered_code: bool
+    has_shared_code: bool
 
 
 def summarize_source(sources: Fingerprinter, subject: Subject, function: Callable[..., Any] | None) -> SourceSummary:
-    """Summarize a subject whose source is `function`, or None for a step that the compiler generates."""
+    """Summarize the source `function` of a subject. It is None for a step that the compiler generates."""
     variables = set(subject.variables)
     if function is None:
-        return SourceSummary("", tuple(sorted(variables)), has_lowered_code=False)
+        return SourceSummary("", tuple(sorted(variables)), has_shared_code=False)
     closure = sources.dependencies(function)
     # A faulty lowering may drop a read, so the IR alone does not tell which variables matter.
     variables.update(index for index, name in enumerate(sources.model._meta.variables) if name in closure.attributes)
@@ -57,8 +57,8 @@ def summarize_source(sources: Fingerprinter, subject: Subject, function: Callabl
     helpers = {tree.name for tree in trees}
     nodes = (node for tree in trees for statement in tree.body for node in ast.walk(statement))
     is_lowered = any(_is_lowered(node, helpers | set(sources.model._meta.types)) for node in nodes)
-    has_lowered_code = is_lowered or any(_shared_control_flow(subject.code))
-    return SourceSummary(sources.fingerprint(function), tuple(sorted(variables)), has_lowered_code)
+    has_shared_code = is_lowered or any(_shared_control_flow(subject.code))
+    return SourceSummary(sources.fingerprint(function), tuple(sorted(variables)), has_shared_code)
 
 
 def _is_lowered(node: ast.AST, own_names: set[str]) -> bool:

@@ -19,8 +19,8 @@ from quorate.smt.terms import BoolTerm
 class ActionSubject:
     """The action at `index` in the parameterized system.
 
-    A liveness proof also relies on the condition that `within` prunes a step (`is_for_liveness`). If it uses
-    the action's fairness, `fair_guard` must be true exactly where the action is enabled.
+    With `is_for_liveness`, the encoding must also prune a step wherever `within` does. If the proof uses the action's
+    fairness, `fair_guard` must be true where a step succeeds, and false where it is disabled.
     """
 
     index: int

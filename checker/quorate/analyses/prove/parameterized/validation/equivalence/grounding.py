@@ -67,8 +67,8 @@ class Grounder(QuantifierExpander):
         self.structure = correspondence.structure
         self.tables = tables
         self.guesses = guesses
-        self.has_broken_tie = False
-        """True if a choice term took the first of several possible values, which need not be Python's."""
+        self.has_open_choice = False
+        """True if a choice term had several candidates. It takes the first that fits, which Python need not."""
         self.contradictions: list[Bit] = []
         """For each extremum, the condition that no number satisfies its definition. Its axiom would prove anything."""
         self._variable_of = variable_of
@@ -119,7 +119,7 @@ class Grounder(QuantifierExpander):
         return self._domains[sort]
 
     def _enumerate_sort(self, sort: str) -> list[Symbolic]:
-        if (general := self.structure.world.opaque_types.get(sort)) is not None:
+        if (general := self.structure.theory.opaque_types.get(sort)) is not None:
             kind = self._concrete_type(sort)
             return [self.correspondence.nested_collection(general, kind, value) for value in all_values(kind)]
         values, is_complete = self.structure.domain(sort)
@@ -185,13 +185,13 @@ class Grounder(QuantifierExpander):
                 return apply_builtin(">", [apply_builtin("*", [2, votes]), total(map(one_if, voters))])
             case "set":
                 return NodeSet(tuple(self.evaluate(body, (*arguments, node)) for node in range(self.evaluate(data))))
-            case "total":
+            case "sum":
                 return self._total(data[1:], body, is_count=data[0])
-            case "described" if data == "Int":
+            case "skolem" if data == "Int":
                 return self._extremum(body, arguments)
-            case "described":
+            case "skolem":
                 return _DescribedCollection(self, body, arguments)
-            case "chosen":
+            case "choice":
                 return self._choose(data, body, arguments)
         raise NotImplementedError(meaning)
 
@@ -221,12 +221,12 @@ class Grounder(QuantifierExpander):
     def _choose(self, sort: str, condition: TermNode, arguments: tuple[Symbolic, ...]) -> Symbolic:
         """Return the first value that satisfies `condition`, as Python does for nodes and numbers."""
         candidates = [env[-1] for env in self.instances((sort,), condition, True, arguments)]
-        self.has_broken_tie |= len(candidates) > 1
+        self.has_open_choice |= len(candidates) > 1
         options = ((self.evaluate(condition, (*arguments, value)), value) for value in candidates)
         return first_of(options, candidates[0] if candidates else self._any_value(sort))
 
     def _any_value(self, sort: str) -> Symbolic:
-        general = self.structure.world.opaque_types.get(sort)
+        general = self.structure.theory.opaque_types.get(sort)
         if general is None:
             return 0 if sort == "Int" else next(iter(self.domain(sort)))
         kind = self._concrete_type(sort)

@@ -28,7 +28,7 @@ from quorate.host.deadline import check_deadline
 
 Binding = dict[int, Symbolic]
 Witnesses = list[Binding] | None
-"""Bindings of some variables, one of which holds wherever a formula has a given truth value. None means no insight."""
+"""Bindings of some variables, one of which holds wherever a formula has a given truth value. None allows any values."""
 Interval = tuple[float, float]
 
 ALL_INTEGERS: Interval = (-math.inf, math.inf)
@@ -188,7 +188,7 @@ def _of_disjunction(parts: Iterable[Witnesses]) -> Witnesses:
 
 
 def _of_conjunction(parts: Iterable[Witnesses]) -> Witnesses:
-    """Combine the witnesses of conjuncts. Those of any one would do, and a sole witness of another holds as well."""
+    """Take the alternatives of one conjunct, and add to each the bindings that other conjuncts force."""
     forced: Binding = {}
     alternatives = None
     for part in parts:

@@ -25,7 +25,8 @@ from quorate.smt.values import Value
 
 FULL_COLLECTION = -1
 BAD_ITEM = -2
-"""Sites for a full collection and for an item out of range. The conversion of a collection has one site for both."""
+"""Stand-ins for error locations. The IR converts a collection at one site, where both a full collection and an item out
+of range can fail. Only the second also fails in the parameterized encoding."""
 
 
 @dataclass(frozen=True)
