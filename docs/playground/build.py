@@ -37,6 +37,8 @@ LEFT_OUT = (
     "quorate_reports/formats/schemas",
 )
 """Modules omitted to keep the download small. The page only checks, proves and explores a model."""
+WITH_Z3 = tuple(f"analyses/prove/{name}" for name in ("diagnosis", "lemmas", "liveness", "parameterized/validation"))
+"""The folders of `quorate` that only a proof imports. They are downloaded with z3, before the first proof."""
 
 
 def main(pyodide: Path, compiled: Path, site: Path) -> None:
@@ -52,9 +54,12 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
         else:
             shutil.copy(pyodide / name, site / "pyodide")
     packages = [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"]
-    sources = {folder: _files(folder) for folder in packages} | {_folder("rich"): _measuring()}
+    sources = {folder: list(_files(folder)) for folder in packages} | {_folder("rich"): _measuring()}
+    checker = _folder("quorate")
+    provers = [file for name in WITH_Z3 for file in _files(checker / name)]
+    sources[checker] = [file for file in sources[checker] if file not in provers]
     _archive(site / "quorate.tgz", sources)
-    _archive(site / "z3.tgz", {compiled / "z3": _files(compiled / "z3")})
+    _archive(site / "z3.tgz", {compiled / "z3": _files(compiled / "z3"), checker: provers})
     for file in HERE.iterdir():
         if file.suffix in (".html", ".js"):
             shutil.copy(file, site)
