@@ -84,7 +84,7 @@ def undecided_if(monkeypatch, condition):
     check = queries.EquivalenceChecker.check
 
     def limited(self, subject):
-        return queries.Undecided() if condition(subject, self.reference.model) else check(self, subject)
+        return queries.NotDecided() if condition(subject, self.reference.model) else check(self, subject)
 
     monkeypatch.setattr(queries.EquivalenceChecker, "check", limited)
 
