@@ -10,7 +10,7 @@ import ast
 from collections.abc import Iterator
 
 from quorate.compiler.source import SourceFunction, assigned_names
-from quorate.language.enabled import MUTATING_METHODS
+from quorate.language.source.writes import MUTATING_METHODS
 
 CONSTRUCTORS = ("list", "set", "sorted")
 CONSUMERS = (*CONSTRUCTORS, "all", "any", "frozenset", "len", "max", "min", "sum", "tuple")

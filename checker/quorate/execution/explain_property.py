@@ -42,11 +42,12 @@ from quorate.execution.violation_parts import (
     membership_parts,
     with_derived_names,
 )
-from quorate.language.actions import ActionDeclaration
 from quorate.language.enabled import bound_guard
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.source.members import method_function
+from quorate.language.source.scopes import visible_names
 from quorate.language.state import State
 
 MAX_HELPER_DEPTH = 8
@@ -98,9 +99,7 @@ class Explainer:
         self, function: SourceFunction, names: Mapping[str, Any], printer: SourcePrinter
     ) -> Reason | None:
         """Explain a function's return value, or return None if its body raises or does more than select a value."""
-        code = function.code
-        cells = zip(code.__code__.co_freevars, code.__closure__ or (), strict=True)
-        env = {**code.__globals__, **{name: cell.cell_contents for name, cell in cells}, **names}
+        env = {**visible_names(function.code), **names}
         if "__class__" in env and function.parameters:
             # Outside its method, `super()` cannot find its implicit arguments.
             env["super"] = partial(super, env["__class__"], env.get(function.parameters[0]))
@@ -355,13 +354,8 @@ class Explainer:
 
 def _unwrap_helper(callee: Any) -> tuple[Callable[..., Any] | None, Any]:
     """Return the Python function behind a helper and the model that it is bound to, or (None, None)."""
-    receiver = getattr(callee, "__self__", None)
-    function = getattr(callee, "__func__", callee)
-    if isinstance(function, ActionDeclaration):
-        function = function.body
-    if isinstance(function, Property):
-        function = function.predicate
-    return (function, receiver) if hasattr(function, "__code__") else (None, None)
+    function = method_function(callee)
+    return (None, None) if function is None else (function, getattr(callee, "__self__", None))
 
 
 def _describe_result(value: Any) -> str:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from quorate.language.actions import ActionDeclaration
-from quorate.language.call_graph import CallGraph, method_function
+from quorate.language.call_graph import CallGraph
 from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.model import Model
+from quorate.language.source.members import method_function
 
 
 def names_used_by_actions(model: type[Model]) -> set[str]:

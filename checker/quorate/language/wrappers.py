@@ -19,6 +19,7 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
+from quorate.language.source.members import member_functions
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import generated_tree
 from quorate.language.transform.modules import GeneratedModule
@@ -165,15 +166,11 @@ def _reachable_functions(model: type[Model]) -> Iterator[FunctionType]:
     seen = set[FunctionType]()
     while pending:
         value = pending.pop()
-        if isinstance(value, ActionDeclaration):
-            pending.append(value.body)
-        elif isinstance(value, Property):
-            pending += value.functions
-        elif isinstance(value, staticmethod | property):
-            pending.append(value.fget if isinstance(value, property) else value.__func__)
-        elif isinstance(value, list):
+        if isinstance(value, list):
             pending += [entry for entry in value if isinstance(entry, Property)]
-        elif isinstance(value, FunctionType) and value not in seen:
+        elif not isinstance(value, FunctionType):
+            pending += member_functions(value)
+        elif value not in seen:
             seen.add(value)
             yield value
             pending += map(value.__globals__.get, referenced_names(value.__code__))

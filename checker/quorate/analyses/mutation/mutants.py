@@ -31,11 +31,9 @@ from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 from quorate.language.source.parse_cache import referenced_names
+from quorate.language.source.writes import MUTATING_METHODS, writes_in
 
-MUTATING_METHODS = (
-    *("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete"),
-    *("intersection_update", "difference_update", "symmetric_difference_update"),
-)
+SKIPPED_METHODS = MUTATING_METHODS | {"save", "delete"}
 """The methods that modify a collection, a network or a database row."""
 OPPOSITE_ENDPOINT = {"src": "dst", "dst": "src"}
 
@@ -117,8 +115,10 @@ class _MethodMutator:
                 self._negate_condition(test, "condition negated")
             case ast.Assign() | ast.AugAssign() if self._writes_state(node):
                 self._add_mutant(node, "pass", "assignment skipped")
-            case ast.Expr(value=ast.Call(func=ast.Attribute(attr=name))) if name in MUTATING_METHODS:
+            case ast.Expr(value=ast.Call(func=ast.Attribute(attr=name))) if name in SKIPPED_METHODS:
                 self._add_mutant(node, "pass", f"{name} skipped")
+            case ast.Delete() if writes_in(node):
+                self._add_mutant(node, "pass", "del skipped")
             case ast.BoolOp(op=op):
                 label = "conjunct" if isinstance(op, ast.And) else "alternative"
                 for rest in drop_each_operand(node):

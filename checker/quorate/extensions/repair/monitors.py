@@ -18,12 +18,13 @@ from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.terms_in_scope import user_variables
 from quorate.language.model import Model
 from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.source.writes import own_write
 from quorate.language.types import NetworkType
 
 GUARD, PROTOCOL, ASSERTION = "<guard>", "<protocol>", "<assertion>"
 """The effects other than a write: disabling a step, any effect that is not analyzed, and failing an `assert`."""
-MUTATORS = frozenset({"pop", "popleft", "update", "delete", "create", "save", "get_or_create", "select_for_update"})
-"""The methods that change their receiver even when their result is used."""
+DATABASE_WRITES = frozenset({"delete", "create", "save", "get_or_create", "select_for_update"})
+"""The methods of tables and rows that write or lock, even when their result is used."""
 
 
 class Monitor:
@@ -218,10 +219,7 @@ class Monitor:
 def _written_places(node: ast.AST) -> list[ast.expr]:
     """Return the places that this node, without its children, assigns or changes with a method call."""
     match node:
-        case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
-            return [node]
-        case ast.Expr(value=ast.Call(func=ast.Attribute(value=receiver))):
+        case ast.Call(ast.Attribute(receiver, method)) if method in DATABASE_WRITES:
             return [receiver]
-        case ast.Call(func=ast.Attribute(value=receiver, attr=method)) if method in MUTATORS:
-            return [receiver]
-    return []
+    write = own_write(node)
+    return [] if write is None else [write.place]

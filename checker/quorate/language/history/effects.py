@@ -15,6 +15,7 @@ from quorate.language.actions import checkpoint, require, within
 from quorate.language.call_graph import CallGraph, function_tree
 from quorate.language.declarations import Declaration
 from quorate.language.display_hints import DISPLAY_FUNCTIONS
+from quorate.language.source.writes import own_write, written_variable
 
 STEP_FUNCTIONS = (require, within, *DISPLAY_FUNCTIONS)
 
@@ -39,22 +40,6 @@ def reads_history(model: Any, roots: Iterable[Any]) -> bool:
     history = history_variables(model)
     nodes = CallGraph(model, is_conservative=True).nodes(roots)
     return any(isinstance(node, ast.Attribute) and node.attr in history for _, node in nodes)
-
-
-def written_variable(node: ast.AST) -> str | None:
-    """Return the attribute, such as `log` in `self.log[i].append(e)`, that an assignment target or a call modifies."""
-    match node:
-        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
-            target: ast.expr = node
-        case ast.Expr(ast.Call(ast.Attribute(owner))) | ast.Call(ast.Attribute(owner, "pop")):
-            target = owner
-        case _:
-            return None
-    while isinstance(target, ast.Attribute | ast.Subscript):
-        if isinstance(target, ast.Attribute) and isinstance(target.value, ast.Name):
-            return target.attr
-        target = target.value
-    return None
 
 
 class EffectAnalysis:
@@ -85,7 +70,7 @@ class EffectAnalysis:
             match node:
                 case ast.Assert():
                     effect |= StepEffect.ORDINARY
-                case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
+                case ast.Attribute() | ast.Subscript() if own_write(node) is not None:
                     effect |= self._of_write(node) or StepEffect.ORDINARY
                 case _:
                     effect |= self._of_write(node)

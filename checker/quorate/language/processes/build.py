@@ -21,6 +21,7 @@ from quorate.language.processes.yield_points import YieldPoint
 from quorate.language.random_arguments import Random
 from quorate.language.reserved_names import error_at, load_error
 from quorate.language.source.parse_cache import find_function_def
+from quorate.language.source.scopes import nonlocal_value
 from quorate.language.transform import process_templates as templates
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.generated_functions import compile_function
@@ -237,21 +238,13 @@ class _ProcessBuilder:
                     return domain
             case ast.Name(name):
                 # A module-level Enum class or constant collection.
-                domain = _lookup_nonlocal(self.process.body, name)
+                domain = nonlocal_value(self.process.body, name)
                 if not keys and (listed := as_domain(domain, has_state=False)):
                     return listed
                 if not keys and isinstance(domain, enum.EnumMeta):
                     return domain
         hint = "choose from a type of the model, such as self.Job, or from a collection in its state"
         raise TransformError("Q611", f"a yield cannot choose from {ast.unparse(node)}", node, self.path, hint)
-
-
-def _lookup_nonlocal(function: FunctionType, name: str) -> Any:
-    """Return the value of a name in the closure or module of a function; None if it is a local variable."""
-    code = function.__code__
-    if name in code.co_freevars:
-        return (function.__closure__ or ())[code.co_freevars.index(name)].cell_contents
-    return None if name in (*code.co_varnames, *code.co_cellvars) else function.__globals__.get(name)
 
 
 def message_types(kind: Any) -> tuple[Message, ...]:

@@ -1,2 +1,5 @@
-"""Access to a model's source code: parsing it, locating declarations, and editing it. Start with `parse_cache`, which
-holds the shared syntax trees."""
+"""Access to a model's source code: parsing it, locating declarations, and editing it.
+
+`parse_cache` holds the shared syntax trees. `members`, `scopes` and `writes` define the facts that all readers of that
+code share.
+"""

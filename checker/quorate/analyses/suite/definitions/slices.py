@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from quorate.compiler.source import COMPREHENSIONS, assigned_names
-from quorate.language.enabled import MUTATING_METHODS
+from quorate.language.source.writes import own_write, root_name
 
 BLOCKS = ("body", "orelse", "cases")
 
@@ -56,9 +56,6 @@ def _written_locals(statement: ast.stmt) -> Iterator[str]:
     nodes = [node for part in parts for node in ast.walk(part)]
     inner = {name for node in nodes if isinstance(node, ast.comprehension) for name in ast.walk(node.target)}
     yield from assigned_names(node for node in nodes if node not in inner)
-    for node in nodes:
-        match node:
-            case ast.Subscript(ast.Name(name), _, ast.Store()):
-                yield name
-            case ast.Call(ast.Attribute(ast.Name(name), method)) if method in MUTATING_METHODS and name != "self":
-                yield name
+    for write in filter(None, map(own_write, nodes)):
+        if (root := root_name(write.owner)) is not None and root.id != "self":
+            yield root.id

@@ -9,6 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
+from quorate.language.source.scopes import closure_values
 
 IGNORED_FIELDS = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}
 HIGHER_ORDER = ("enabled", "filter", "map")
@@ -37,7 +38,7 @@ class CanonicalSyntax:
         self.parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
         self._state = state
         self._fields = fields
-        self._globals = ChainMap(_closure_values(function), function.__globals__)
+        self._globals = ChainMap(closure_values(function), function.__globals__)
         self._callables = _callable_nodes(tree)
         self._numbers: dict[object, int] = {}
         local_names = (*self.parameters, *SourceFunction(function, tree, "").local_names)
@@ -103,11 +104,6 @@ class CanonicalSyntax:
             is_method = node in self._callables or owner_name in self.parameters[:1]
             self.members[node.attr] = self.members.get(node.attr, False) or is_method
         return f"{owner}.{node.attr}"
-
-
-def _closure_values(function: FunctionType) -> dict[str, Any]:
-    cells = zip(function.__code__.co_freevars, function.__closure__ or (), strict=True)
-    return {name: cell.cell_contents for name, cell in cells}
 
 
 def _callable_nodes(tree: ast.AST) -> set[ast.AST]:

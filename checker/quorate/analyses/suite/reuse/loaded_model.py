@@ -31,6 +31,7 @@ from quorate.data.errors import Span
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
 from quorate.language.loading.importer import SOURCES_KEY, is_user_file
+from quorate.language.source.scopes import closure_values
 
 PURE_PACKAGES = {
     *("quorate", "builtins", "__future__", "abc", "ast", "collections", "enum", "fractions"),
@@ -110,10 +111,7 @@ class _ObjectGraph:
         return _data_parts(value)
 
     def _function_parts(self, function: FunctionType) -> tuple[Any, ...]:
-        try:
-            cells = tuple(cell.cell_contents for cell in function.__closure__ or ())
-        except ValueError:
-            raise UndescribableError(f"{function.__name__} has an unassigned variable") from None
+        cells = tuple(closure_values(function).items())
         own = (
             function.__name__,
             function.__code__,

@@ -13,7 +13,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.extensions.database.declarations import Database
-from quorate.extensions.database.frontend.method_scope import UNKNOWN, MethodScope, visible_names
+from quorate.extensions.database.frontend.method_scope import UNKNOWN, MethodScope
 from quorate.extensions.database.frontend.query_parser import QueryParser
 from quorate.extensions.database.queries import KEYWORDS
 from quorate.language.actions import ActionDeclaration
@@ -21,6 +21,7 @@ from quorate.language.call_graph import CallGraph
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names
+from quorate.language.source.scopes import visible_names
 from quorate.language.transform.text_templates import parse_expr
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator
 
-from quorate.language.enabled import MUTATING_METHODS
+from quorate.language.source.writes import SourceWrite, own_write
 
 
 def find_changed_alias(method: ast.FunctionDef, name: str) -> ast.Name | None:
@@ -35,8 +35,9 @@ def _aliases(method: ast.FunctionDef) -> Iterator[tuple[ast.Name, ast.Name]]:
 
 def _changed_locals(method: ast.FunctionDef) -> Iterator[ast.Name]:
     for node in ast.walk(method):
-        match node:
-            case ast.AugAssign(ast.Name() as local) | ast.Subscript(ast.Name() as local, _, ast.Store() | ast.Del()):
+        match node, own_write(node):
+            case ast.AugAssign(ast.Name() as local), _:
                 yield local
-            case ast.Call(ast.Attribute(ast.Name() as local, attribute)) if attribute in MUTATING_METHODS:
+            case ast.Subscript() | ast.Call(), SourceWrite(ast.Name() as local):
+                # The fields and methods of a row are not changes of a collection.
                 yield local

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import contextlib
 import enum
 import inspect
 from types import FunctionType, ModuleType
@@ -12,6 +11,7 @@ from typing import Any
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Record, unwrap_var
 from quorate.language.params import Expression
+from quorate.language.source.scopes import visible_names
 
 UNKNOWN: Any = object()
 """The result of evaluating an expression that is not a constant."""
@@ -65,16 +65,6 @@ class MethodScope:
                 entry: Declaration = unwrap_var(container.value_type)
                 return entry
         return None
-
-
-def visible_names(function: FunctionType) -> dict[str, Any]:
-    """Return the globals and closure variables of a function."""
-    names = dict(function.__globals__)
-    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
-        # A cell is empty until its variable is assigned.
-        with contextlib.suppress(ValueError):
-            names[name] = cell.cell_contents
-    return names
 
 
 def _is_constant(value: Any) -> bool:
