@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from quorate.data.errors import LoadError, join_names
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
-from quorate.language.timers import Timer, nested_declarations
+from quorate.language.timers import Timer
 from quorate.language.types.base import Type
 from quorate.language.types.sets import SetType
 
@@ -48,7 +48,7 @@ def _has_timers_and_crashes(model: Model) -> bool:
 
 
 def _contains_timer(declared: Declaration) -> bool:
-    return isinstance(declared, Timer) or any(map(_contains_timer, nested_declarations(declared)))
+    return isinstance(declared, Timer) or any(map(_contains_timer, declared._parts()))
 
 
 def _inherits_several_lists(model: Model) -> bool:

@@ -6,15 +6,21 @@ from quorate.data.errors import Diagnostic, Span
 
 
 class CompileError(Exception):
-    """One error in a model's source. Its code must be in the diagnostics catalog."""
+    """One error in a model's source. Its code must be in the diagnostics catalog.
 
-    def __init__(self, code: str, message: str, span: Span | None, hint: str | None = None) -> None:
+    By default it is a mistake, which rejects the model. With `is_limit`, a search runs the code in CPython instead.
+    Set it only if CPython gives the code the meaning that its author intends, or else fails visibly.
+    """
+
+    def __init__(
+        self, code: str, message: str, span: Span | None, hint: str | None = None, *, is_limit: bool = False
+    ) -> None:
         # Imported lazily, because a model without errors never needs the catalog.
         from quorate.compiler.diagnostics import ENTRIES
 
         assert any(entry.code == code for entry in ENTRIES), code
         super().__init__(message)
-        self.diagnostic = Diagnostic(code, message, span, hint)
+        self.diagnostic = Diagnostic(code, message, span, hint, is_limit=is_limit)
 
 
 class CascadingError(CompileError):

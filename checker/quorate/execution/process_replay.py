@@ -10,6 +10,7 @@ from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE, Process
 from quorate.language.state import State, Transition
+from quorate.language.types import WorkingState
 
 
 def replay_processes(model: Model, run: Execution) -> None:
@@ -104,7 +105,7 @@ class GeneratorReplay:
         arguments = {} if step is None else dict(step.arguments)
         if self.view is None:
             self.view = self.model._interpreter.at(state, frozen=False)
-        vars(self.view).update(_working=dict(state), _before=state, _arguments=arguments, _sent=[])
+        vars(self.view).update(_working=WorkingState(state), _before=state, _arguments=arguments, _sent=[])
 
     def _check_agreement(self, name: str, node: Any, label: str, step: Transition, before: State) -> None:
         """Raise InternalError if a generator's effect differs from its derived step's. The derived step is executed

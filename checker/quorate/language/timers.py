@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from types import FunctionType
 from typing import Any
 
@@ -172,12 +172,4 @@ def _timer_depth(declared: Declaration) -> int:
 
 
 def _has_timer(declared: Declaration) -> bool:
-    return isinstance(declared, Timer) or any(map(_has_timer, nested_declarations(declared)))
-
-
-def nested_declarations(declared: Declaration) -> Iterator[Declaration]:
-    """Yield the direct children of a declaration."""
-    for value in vars(declared).values():
-        for part in value.values() if isinstance(value, dict) else value if isinstance(value, tuple) else (value,):
-            if isinstance(part, Declaration):
-                yield part
+    return isinstance(declared, Timer) or any(map(_has_timer, declared._parts()))

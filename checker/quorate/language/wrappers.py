@@ -10,16 +10,15 @@ from __future__ import annotations
 
 import ast
 import dataclasses
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.call_graph import class_functions
 from quorate.language.model import Model
-from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
-from quorate.language.source.members import member_functions
 from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import generated_tree
 from quorate.language.transform.modules import GeneratedModule
@@ -140,7 +139,7 @@ class ActionReferenceIndex:
         self.enabled_queries: set[str] = set()
         """The actions that are passed to `enabled`."""
         actions = model._declarations(ActionDeclaration).keys()
-        for function in _reachable_functions(model):
+        for function in class_functions(model):
             if not actions.isdisjoint(referenced_names(function.__code__)):
                 self._scan_function(generated_tree(function) or find_function_def(function))
 
@@ -158,19 +157,3 @@ class ActionReferenceIndex:
                     passed = tuple(map(ast.unparse, arguments))
                     is_forwarded = not keywords and set(passed) <= parameters - stored
                     self.helper_calls.setdefault(name, []).append((tree.name, passed if is_forwarded else None))
-
-
-def _reachable_functions(model: type[Model]) -> Iterator[FunctionType]:
-    """Yield the methods and properties of a model, and the module-level functions that they refer to."""
-    pending: list[Any] = [value for base in model._declaring_classes() for value in vars(base).values()]
-    seen = set[FunctionType]()
-    while pending:
-        value = pending.pop()
-        if isinstance(value, list):
-            pending += [entry for entry in value if isinstance(entry, Property)]
-        elif not isinstance(value, FunctionType):
-            pending += member_functions(value)
-        elif value not in seen:
-            seen.add(value)
-            yield value
-            pending += map(value.__globals__.get, referenced_names(value.__code__))

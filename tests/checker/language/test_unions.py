@@ -27,7 +27,7 @@ from quorate import (
 from quorate.data.errors import DeclarationError, LoadError
 from quorate.data.verdict import Holds, Proved, Violated
 from quorate.execution.rerun_outcome import Still
-from quorate.language.types.records import RecordValue
+from quorate.language.types import RecordValue
 
 
 class Desk(Model):

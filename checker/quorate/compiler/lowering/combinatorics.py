@@ -62,7 +62,7 @@ def expand_combinator(ctx: LoweringContext, call: ast.Call) -> NestedClauses:
             _add_selection(ctx, nest, function, source, _width(ctx, count))
         case _:
             hint = "write product(a, b), pairwise(items), combinations(items, 2) or permutations(items, 2)"
-            raise ctx.error("Q210", f"{function.__name__} does not support these arguments", call, hint)
+            raise ctx.error("Q210", f"{function.__name__} does not support these arguments", call, hint, is_limit=True)
     return nest
 
 
@@ -71,7 +71,9 @@ def _width(ctx: LoweringContext, node: ast.expr) -> int:
         case ir.Const(IntType(), int(width), None) if 1 <= width <= MAX_WIDTH:
             return width
     hint = "for a quorum, declare Group = Set(Server), iterate over self.Group and test the length"
-    raise ctx.error("Q210", f"the length of the tuples must be a literal from 1 to {MAX_WIDTH}", node, hint)
+    raise ctx.error(
+        "Q210", f"the length of the tuples must be a literal from 1 to {MAX_WIDTH}", node, hint, is_limit=True
+    )
 
 
 def _add_product(ctx: LoweringContext, nest: NestedClauses, sources: list[ast.expr]) -> None:

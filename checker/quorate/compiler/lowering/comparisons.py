@@ -24,6 +24,7 @@ from quorate.compiler.lowering.values import (
     to_constant,
 )
 from quorate.language.types import BoolType, EnumType, IntType, NothingType, SetType
+from quorate.language.types.python_classes import is_mutable_class
 
 MAX_DIVISOR = 100
 MAX_EXACT_NUMERATOR = 2**40
@@ -53,7 +54,9 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
     networks = _network_operands(ctx, left, right)
     first, second = networks or lower_operands(ctx, left, right, None)
     if isinstance(op, ast.Is | ast.IsNot) and not (_supports_identity(first) or _supports_identity(second)):
-        raise ctx.unsupported(node, "`is` between values", "write == or !=", "Q109")
+        # Only a mutable dataclass has an identity in the state: its location.
+        is_object = is_mutable_class(getattr(non_optional(first.type), "python_class", None))
+        raise ctx.unsupported(node, "`is` between values", "write == or !=", "Q109", is_limit=is_object)
     if isinstance(op, ast.Eq | ast.Is):
         return equals(ctx, first, second, node)
     if isinstance(op, ast.NotEq | ast.IsNot):

@@ -92,7 +92,7 @@ def lower_increment(ctx: LoweringContext, node: ast.AugAssign, mapping: LocalDic
     items = ast.copy_location(ast.Name(_items_name(local), ast.Load()), local)
     if items.id not in ctx.scope.names or not owns_counter(ctx.scope.function, local.id):
         hint = "finish counting, in the method that creates the Counter, before any use other than a lookup"
-        raise ctx.unsupported(node, "changing a shared Counter in place", hint, "Q503")
+        raise ctx.unsupported(node, "changing a shared Counter in place", hint, "Q503", is_limit=True)
     key = node.target.slice
     check_hashable(ctx, lower_value(ctx, key), "be a key of a Counter", key)
     return extend_local_list(ctx, items, parse_expr("[KEY]", key, {"KEY": key}))
@@ -107,7 +107,7 @@ def _bind(ctx: LoweringContext, target: ast.Name, mapping: LocalDict) -> None:
     # The binding exists only at compile time, so it cannot depend on the path that a step takes.
     if ctx.scope.function.binding_count(target.id) > 1:
         message = f"{target.id} holds {mapping.noun_phrase()}, so it can be assigned only once"
-        raise ctx.error("Q506", message, target, "use another name for each value")
+        raise ctx.error("Q506", message, target, "use another name for each value", is_limit=True)
     ctx.scope.names[target.id] = mapping
     ctx.scope.assigned.add(target.id)
 

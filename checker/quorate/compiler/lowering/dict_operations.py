@@ -90,7 +90,9 @@ def lower_local_dict_method(ctx: LoweringContext, call: ast.Call, function: ast.
     mapping = lower_dict(ctx, function.value, setup)
     if function.attr in DICT_VIEWS:
         message = f".{function.attr}() can only be iterated over"
-        raise ctx.error("Q405", message, call, replace(mapping, view=function.attr).usage_hint(ast.unparse(call)))
+        raise ctx.error(
+            "Q405", message, call, replace(mapping, view=function.attr).usage_hint(ast.unparse(call)), is_limit=True
+        )
     match function.attr, call.args, call.keywords:
         case "get", [_] | [_, _], [] if mapping.view is None:
             value = _lower_get(ctx, mapping.contents, call, setup)
@@ -106,7 +108,7 @@ def lower_local_dict_method(ctx: LoweringContext, call: ast.Call, function: ast.
 def unsupported_use(ctx: LoweringContext, mapping: LocalDict, node: ast.expr) -> CompileError:
     name = ast.unparse(node)
     message = f"{name} is {mapping.noun_phrase()}, and cannot be used in this way"
-    return ctx.error("Q310", message, node, mapping.usage_hint(name))
+    return ctx.error("Q310", message, node, mapping.usage_hint(name), is_limit=True)
 
 
 def _lower_get(ctx: LoweringContext, contents: DictContents, call: ast.Call, setup: list[ir.Assign]) -> ir.Expr:

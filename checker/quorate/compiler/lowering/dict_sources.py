@@ -58,14 +58,16 @@ def lower_dict(ctx: LoweringContext, node: ast.expr, setup: list[ir.Assign]) -> 
     assert isinstance(node.func, ast.Attribute)
     owner = lower_dict(ctx, node.func.value, setup)
     if owner.view is not None:
-        raise ctx.error("Q212", f"{owner.noun_phrase()} has no method {node.func.attr}", node, "remove the call")
+        raise ctx.error(
+            "Q212", f"{owner.noun_phrase()} has no method {node.func.attr}", node, "remove the call", is_limit=True
+        )
     return replace(owner, view=node.func.attr)
 
 
 def lower_counted_items(ctx: LoweringContext, call: ast.Call) -> ir.Expr:
     """Return the list of the items that `Counter(...)` counts."""
     if call.keywords or len(call.args) > 1:
-        raise ctx.error("Q210", "Counter takes at most one iterable", call, "write Counter(items)")
+        raise ctx.error("Q210", "Counter takes at most one iterable", call, "write Counter(items)", is_limit=True)
     if not call.args:
         return lower_value(ctx, parse_expr("[]", call))
     [source] = call.args
@@ -85,11 +87,11 @@ def _check_countable(ctx: LoweringContext, source: ast.expr) -> None:
         operand = _lower_unless_iterator(ctx, source)
         kind = operand.type if isinstance(operand, ir.Expr) else NOTHING
         if isinstance(kind, OptionType):
-            raise ctx.error("Q401", f"{text} may be None", source, f"write Counter(list({text}))")
+            raise ctx.error("Q401", f"{text} may be None", source, f"write Counter(list({text}))", is_limit=True)
         is_mapping = isinstance(kind, MapType) or (isinstance(operand, StaticValue) and is_dict_table(operand.value))
     if is_mapping:
         hint = f"to count its values, write Counter({text}.values())"
-        raise ctx.unsupported(source, "a Counter of a mapping", hint, "Q401")
+        raise ctx.unsupported(source, "a Counter of a mapping", hint, "Q401", is_limit=True)
 
 
 def _lower_unless_iterator(ctx: LoweringContext, source: ast.expr) -> Lowered | None:

@@ -51,7 +51,7 @@ def _bind_name(ctx: LoweringContext, assignment: ast.Assign) -> list[ir.Assign]:
     is_capture = any(isinstance(node, ast.MatchAs) and node.name == target.id for node in ctx.scope.function.nodes)
     if is_capture or target.id in ctx.scope.names:
         construct = f"overwriting {target.id} with ':=' in a comprehension"
-        raise ctx.unsupported(target, construct, "use a new name, and read it only in the comprehension")
+        raise ctx.unsupported(target, construct, "use a new name, and read it only in the comprehension", is_limit=True)
     lets: list[ir.Assign] = []
     bind_target(ctx, target, lower_value(ctx, assignment.value), lets)
     return lets

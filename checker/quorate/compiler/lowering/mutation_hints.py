@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import ast
-import re
 
 from quorate.compiler import builtin_hints
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.local_copies import replacement_hint
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.coercion import non_optional
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.functions import is_argument
 from quorate.compiler.lowering.values import lower_value
 from quorate.language.types import BagType, OptionType, SeqType, SetType, Type
 
@@ -23,14 +22,20 @@ def local_mutation_error(
     """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
     if local.id not in ctx.scope.names:
         return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
+    if is_argument(ctx, ctx.lower(local)):
+        return argument_write_error(ctx, local)
     hint = "modify the state through self, or assign a new value"
     if (updated := _value_after_mutation(local, method, node, non_optional(kind))) is not None:
         hint = f"write {local.id} = {updated}, or modify the state through self"
         if method in ("append", "extend"):
             # A local has one maximum length, so it cannot be assigned a longer version of itself.
             hint = f"build it with a comprehension, or use a new name: write longer_{local.id} = {updated}"
-    hint = replacement_hint(ctx.scope.function, local.id) or hint
-    return ctx.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
+    return ctx.unsupported(local, f"this change to the local {local.id}", hint, "Q503", is_limit=True)
+
+
+def argument_write_error(ctx: LoweringContext, local: ast.Name) -> CompileError:
+    message = f"{local.id} is an argument of the action, or a part of one, and cannot be changed in place"
+    return ctx.error("Q503", message, local, "make a changed copy, and send or store that")
 
 
 def _value_after_mutation(local: ast.Name, method: str, node: ast.Call, kind: Type) -> str | None:
@@ -47,9 +52,6 @@ def hint_for_del(ctx: LoweringContext, target: ast.expr) -> str:
     text = ast.unparse(target)
     if isinstance(target, ast.Name):
         return "remove it: locals are discarded after each step"
-    # Assigning a new value to a copy would compile, but leave the state unchanged.
-    if replacement := replacement_hint(ctx.scope.function, re.split(r"\W", text)[0]):
-        return replacement
     if isinstance(target, ast.Subscript) and isinstance(target.slice, ast.Slice):
         return slice_replacement_hint(target.value, target.slice, None)
     kind = lower_value(ctx, target).type

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from quorate.host.files import relative_path
-from quorate.language.loading.importer import SOURCES_KEY
 from quorate.language.model import Model, user_classes
+from quorate.language.source.parse_cache import SOURCES_KEY
 
 DIGEST_METHOD = "sha256-lf"
 """SHA-256 of the contents with LF line endings, so that a digest is the same in every checkout."""

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from quorate.data.errors import DeclarationError
 from quorate.language.declarations import Declaration
 from quorate.language.networks import Network
-from quorate.language.timers import Timer, nested_declarations
+from quorate.language.timers import Timer
 from quorate.language.versions import OffsetVersion, Version
 
 Variable = TypeVar("Variable", bound=Declaration)
@@ -37,5 +37,5 @@ def History(variable: Variable) -> Variable:  # noqa: N802 - it is written like 
 
 def _parts(declared: Declaration) -> Iterator[Declaration]:
     yield declared
-    for child in nested_declarations(declared):
+    for child in declared._parts():
         yield from _parts(child)

@@ -17,6 +17,7 @@ from quorate.data.errors import Span
 from quorate.language.source.parse_cache import parse_file
 
 _PACKAGE_DIR = f"{Path(__file__).parents[2]}{os.sep}"
+_STANDARD_DIR = f"{Path(linecache.__file__).parent}{os.sep}"
 
 
 @dataclass(frozen=True)
@@ -164,6 +165,21 @@ def _class_source_path(model: type) -> str | None:
 
 def is_quorate_source(path: str) -> bool:
     return path.startswith(_PACKAGE_DIR)
+
+
+def is_library_path(path: str) -> bool:
+    """Return True for a file of Quorate or of the standard library."""
+    is_standard = path.startswith(_STANDARD_DIR) and "-packages" not in path
+    return is_standard or path.startswith(("<frozen", _PACKAGE_DIR))
+
+
+def is_library_module(module: types.ModuleType | None) -> bool:
+    """Return True for a module of Quorate or of the standard library. A user's file may have the name of one."""
+    if module is None:
+        return False
+    is_standard = module.__name__.partition(".")[0] in sys.stdlib_module_names
+    path = getattr(module, "__file__", None)
+    return is_standard if path is None else is_library_path(path) or (is_standard and not path.endswith(".py"))
 
 
 def exception_span(error: BaseException) -> Span | None:

@@ -12,6 +12,9 @@ import linecache
 import types
 from typing import Any
 
+SOURCES_KEY = "__quorate_texts__"
+"""The module attribute that holds the `LoadedSources` from which Quorate's importer built the module."""
+
 
 def parse_source(source: str | bytes, path: str) -> ast.Module:
     """Parse source code. Raises SyntaxError if it is invalid or nested too deeply."""

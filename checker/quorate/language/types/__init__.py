@@ -1,17 +1,19 @@
 """Concrete finite types and their Python values, with one module per kind of type.
 
-Read `base.py` first. Models create these types through `quorate.language.declarations`.
+Read `base.py` and `compound.py` first. Models create these types through `quorate.language.declarations`.
 """
 
 from quorate.language.types.bags import BagType, BagValue
-from quorate.language.types.base import UNBOUNDED, UNSET, Compound, ModelFault, StatePath, Type, is_initialized
+from quorate.language.types.base import UNBOUNDED, UNSET, ModelFault, Type
+from quorate.language.types.compound import Compound, is_initialized
+from quorate.language.types.locations import StatePath, WorkingState
 from quorate.language.types.maps import MapType, MapValue
 from quorate.language.types.networks import NetworkType, NetworkValue, loss_actions
 from quorate.language.types.options import NothingType, OptionType
+from quorate.language.types.record_values import RecordValue
 from quorate.language.types.records import (
     MessageType,
     RecordType,
-    RecordValue,
     UnionType,
     as_pattern_class,
     check_field_names,
@@ -64,6 +66,7 @@ __all__ = [
     "UnionType",
     "UntypedSetType",
     "VersionType",
+    "WorkingState",
     "as_pattern_class",
     "check_field_names",
     "is_initialized",

@@ -20,6 +20,10 @@ class OptionType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.of,)
 
+    @property
+    def is_mutable(self) -> bool:
+        return self.of.is_mutable
+
     def noun_phrase(self) -> str:
         return "None" if isinstance(self.of, NothingType) else super().noun_phrase()
 
@@ -57,6 +61,10 @@ class NothingType(Type):
 
     def key(self) -> tuple[Any, ...]:
         return ()
+
+    @property
+    def is_mutable(self) -> bool:
+        return False
 
     def describe(self) -> str:
         return "nothing"

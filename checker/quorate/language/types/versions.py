@@ -15,7 +15,8 @@ from quorate.language.types.base import UNSET, Type
 from quorate.language.types.maps import MapType, MapValue
 from quorate.language.types.networks import NetworkType
 from quorate.language.types.options import OptionType
-from quorate.language.types.records import RecordType, RecordValue, UnionType
+from quorate.language.types.record_values import RecordValue
+from quorate.language.types.records import RecordType, UnionType
 from quorate.language.types.scalars import IntType
 from quorate.language.types.sequences import SeqType, SeqValue
 from quorate.language.types.sets import SetType, SetValue

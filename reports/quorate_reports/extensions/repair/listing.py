@@ -14,8 +14,8 @@ from quorate.data.errors import UsageError
 from quorate.host.digest import digest
 from quorate.host.files import relative_path
 from quorate.host.user_files import require_replaceable, write_user_file
-from quorate.language.loading.importer import SOURCES_KEY
 from quorate.language.model import Model, user_classes
+from quorate.language.source.parse_cache import SOURCES_KEY
 
 if TYPE_CHECKING:
     from quorate.analyses.mutation.file_change import FileChange

@@ -20,7 +20,6 @@ from quorate.language.collections import Map, Seq
 from quorate.language.declarations import Declaration, Record, Var
 from quorate.language.model import Model
 from quorate.language.networks import Network
-from quorate.language.timers import nested_declarations
 from quorate.language.types import UNBOUNDED, BagType, RecordType, SeqType, SetType, Type
 from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_
 
@@ -174,5 +173,5 @@ def _is_bounded(theory: ModelTheory, declared: Declaration) -> bool:
     return (
         getattr(declared, "capacity", None) is not None
         or any(map(_has_capacity, theory.params.resolver.type(declared).walk()))
-        or any(_is_bounded(theory, part) for part in nested_declarations(declared))
+        or any(_is_bounded(theory, part) for part in declared._parts())
     )

@@ -30,7 +30,9 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
-from quorate.language.loading.importer import SOURCES_KEY, is_user_file
+from quorate.language.loading.importer import is_user_file
+from quorate.language.source.bytecode import written_code
+from quorate.language.source.parse_cache import SOURCES_KEY
 from quorate.language.source.scopes import closure_values
 
 PURE_PACKAGES = {
@@ -114,7 +116,7 @@ class _ObjectGraph:
         cells = tuple(closure_values(function).items())
         own = (
             function.__name__,
-            function.__code__,
+            written_code(function),
             function.__defaults__,
             function.__kwdefaults__,
             _attributes(function),
@@ -124,7 +126,7 @@ class _ObjectGraph:
         if module is not None and vars(module) is scope and _is_library(module.__name__):
             return *own, cells
         self._files.add(function.__code__.co_filename)
-        names = _global_names(function.__code__)
+        names = _global_names(written_code(function))
         if not IMPURE_BUILTINS.isdisjoint(names):
             raise UndescribableError(f"{function.__name__} may read the outside world")
         return *own, cells, tuple((name, scope[name]) for name in names if name in scope)
