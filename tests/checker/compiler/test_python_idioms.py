@@ -103,7 +103,7 @@ ELEMENTS = "{w: False for w in Worker}" if sys.version_info < (3, 13) else "Work
 DECLARATIONS = {
     "x = Var(Worker | Job, init=None)": ("Q003", "Worker | Job", "T | None"),
     "x = Int(0, 3, 0)": ("Q015", "Int(0, 3, 0)", "Int(lo, hi, init="),
-    "x = Int(0, 3, default=0)": ("Q015", "Int(0, 3, default=0)", "Int(lo, hi, init="),
+    "x = Int(0, 3, default=0)": ("Q015", "Int(0, 3, default=0)", "write init= instead of default="),
     "x = Bool(False)": ("Q015", "Bool(False)", "Bool(init="),
     "x = Var(range(4), init=0)": ("Q003", "Var(range(4), init=0)", "Int(0, 3)"),
     "x = Var(list[int], init=[])": ("Q003", "Var(list[int], init=[])", "Seq(T, max_len)"),

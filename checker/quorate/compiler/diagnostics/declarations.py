@@ -18,7 +18,8 @@ class Counter(Model)
     Entry(
         "Q002",
         "exception during import",
-        "The message is Python's. Fix the marked line.",
+        "The message is Python's. Fix the marked line. Each name that `quorate` does not export is also reported "
+        "with this code.",
         """\
 class Counter(Model):
     n = Int(0, 4 // 0, init=0)
@@ -89,7 +90,7 @@ class Counter(Model):
         "Q008",
         "non-property in `properties`",
         "Add a decorator such as `@invariant`, or remove the entry. An entry of `uses` must be an invariant or lemma "
-        "of the model.",
+        "of the model. A keyword of a temporal property quantifies it over a type: `@eventually(w=Worker)`.",
         """\
 def small(m):
     return m.n < 2
@@ -179,7 +180,7 @@ class Counter(Model):
     Entry(
         "Q015",
         "invalid declaration arguments",
-        "See `quorate help language` for the signatures.",
+        "The hint lists the valid keywords. See `quorate help language` for their meanings.",
         """\
 class Stack(Model):
     items = Seq(Bool(), init=())

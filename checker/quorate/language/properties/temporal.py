@@ -17,6 +17,9 @@ from quorate.language.declarations import as_declaration
 from quorate.language.properties.base import LTL_SHORTHANDS, Property, leads_to_operands
 from quorate.language.properties.ltl import Formula, Operator
 
+SETTING_TYPES = (int, float, str, types.NoneType, types.FunctionType)
+"""The classes of keyword values that are meant as a setting, because a property cannot be quantified over them."""
+
 
 def _temporal_property(kind: TemporalKind, operand: Any, each: dict[str, Any]) -> Any:
     """Build a temporal property quantified over the arguments in `each`. Without an `operand`, return a decorator."""
@@ -77,10 +80,29 @@ def _quantify(prop: Property, each: Mapping[str, Any]) -> Property:
         if each and name not in each:
             hint = f"declare it: {name}=..., with a type of the model"
             raise DeclarationError("Q008", f"{function.__name__} takes {name}, which is not declared", hint)
-    for name in each.keys() - params.keys():
+    unused = [name for name in each if name not in params]
+    if settings := [name for name in unused if isinstance(each[name], SETTING_TYPES)]:
+        raise _setting_error(prop, settings)
+    for name in unused:
         msg = f"{prop.name} does not take {name}"
         raise DeclarationError("Q008", msg, f"write def {prop.predicate.__name__}(self, {name})")
     return replace(prop, each=tuple((name, as_declaration(kind)) for name, kind in each.items()))
+
+
+def _setting_error(prop: Property, keywords: list[str]) -> DeclarationError:
+    """Build the error for keywords whose values are not types, such as `always=True`."""
+    from quorate.language.keyword_hints import CalleeKeywords
+
+    shorthands: dict[str, Callable[..., Any]] = {
+        "eventually": eventually,
+        "always_eventually": always_eventually,
+        "eventually_always": eventually_always,
+        "recoverable": recoverable,
+    }
+    if prop.kind in shorthands:
+        return CalleeKeywords(shorthands[prop.kind]).error(keywords)
+    hint = "a keyword quantifies the property over a type, as in `w=Worker`"
+    return DeclarationError("Q008", f"{keywords[0]}= of a temporal formula must be a type", hint)
 
 
 def eventually(predicate: Callable[..., bool] | None = None, **each: Any) -> Any:

@@ -49,7 +49,7 @@ class DeclaringStatement:
         return self.span()
 
 
-def node_span(node: ast.expr | ast.stmt | ast.keyword, path: str) -> Span:
+def node_span(node: ast.expr | ast.stmt | ast.keyword | ast.alias, path: str) -> Span:
     end_line, end_column = node.end_lineno, node.end_col_offset
     return Span(path, node.lineno, node.col_offset, end_line or node.lineno, end_column or node.col_offset + 1)
 
