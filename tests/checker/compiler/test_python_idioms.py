@@ -135,7 +135,7 @@ def test_invalid_declaration_gets_a_hint_with_quorate_syntax(errors, declaration
     [
         (lambda: Int(0, 3, 0), "Int(lo, hi, init="),
         (lambda: Bool(False), "Bool(init="),
-        (lambda: Seq(Bool()), "Seq(T, max_len"),
+        (lambda: Seq(Bool()), "Seq(Bool(), max_len=4)"),
         (lambda: Param(3, least=1), "minimum="),
     ],
 )

@@ -57,7 +57,7 @@ def test_check_rejects_unbounded_integers_with_a_hint():
         check(Count)
     [diagnostic] = refused.value.diagnostics
     assert diagnostic.code == "Q004"
-    assert "Int(lo, hi)" in diagnostic.hint
+    assert "Int(0, 4" in diagnostic.hint
 
 
 def test_int_with_a_single_bound_is_rejected():

@@ -190,7 +190,8 @@ class Stack(Model):
     Entry(
         "Q016",
         "empty or oversized type",
-        "Write the lower bound before the upper bound. A map or set has at most 4096 keys.",
+        "Write the lower bound before the upper bound. A map has at most 4096 keys. A set or default network with "
+        "more possible elements needs `capacity=`.",
         """\
 class Counter(Model):
     n = Int(5, 2, init=2)
