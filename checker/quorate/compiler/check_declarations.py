@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from quorate.compiler import ir
 from quorate.compiler.check_temporal_formulas import boolean_operator_errors
@@ -111,12 +111,13 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
         seen[prop.name] = prop
 
 
-def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
+def missing_init_warnings(model: Model, skipped: Collection[str] = ()) -> Iterator[Diagnostic]:
     """Warn about unused collection types, which are probably state variables that lack `init=`."""
     collections = {
         name: find_declaration(type(model), name)
         for name, kind in model._meta.types.items()
         if name not in model._meta.variables
+        and name not in skipped
         and isinstance(kind, MapType | SetType | SeqType | BagType | OptionType)
         and kind.name == name
     }

@@ -90,8 +90,8 @@ def test_a_guessed_import_gets_the_right_name():
 @pytest.mark.parametrize(
     ("declared", "use", "hint"),
     [
-        ("x = Map(Guest, Int(0, 1))", "all(self.x[guest] for guest in self.Guest)", "give it init=..."),
-        ("x = Set(Guest)", "self.x.isdisjoint(self.Guest)", "give it init=..."),
+        ("x = Map(Guest, Int(0, 1))", "all(self.x[guest] for guest in self.Guest)", "write x = Map("),
+        ("x = Set(Guest)", "self.x.isdisjoint(self.Guest)", "write x = Set(Guest, init=set())"),
         ("x = Set(tuple[Guest, Guest], init=set())", "True", "write Record("),
     ],
 )

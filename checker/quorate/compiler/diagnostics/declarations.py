@@ -343,4 +343,21 @@ class Both(Lock, Semaphore):
     pass
 """,
     ),
+    Entry(
+        "Q028",
+        "variable without `init=`",
+        "Without `init=`, a declaration only names a type. Give it an initial value. To start with any value, write "
+        "`init=...`, and assign the variable in a method under `@init(x=T)`.",
+        """\
+class Failover(Model):
+    Server = Node(2)
+    primary = Var(Server)
+    #         ^^^^^^^^^^^
+    down = Set(Server, init=set())
+
+    @action()
+    def crash(self):
+        self.down.add(self.primary)
+""",
+    ),
 )

@@ -135,6 +135,13 @@ def names_read_in_classes(classes: Iterable[type]) -> set[str]:
     return {node.id for node in walked if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)}
 
 
+def attributes_used_in_classes(classes: Iterable[type]) -> set[str]:
+    """Return the attribute names that the class bodies read or write, mostly in methods."""
+    bodies = [_find_class_def(cls) for cls in classes]
+    walked = (node for body in bodies if body is not None for node in ast.walk(body[1]))
+    return {node.attr for node in walked if isinstance(node, ast.Attribute)}
+
+
 def class_span(model: type) -> Span | None:
     """Return the span of the name in a class header, or None if the source is unavailable."""
     located = _find_class_def(model)
