@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import Any
 
 from quorate.compiler import ir
@@ -28,7 +29,11 @@ class ListUses:
                     self._parents[id(child)].append(node)
 
     def is_order_observed(self, sequence: ir.Expr) -> bool:
-        """Follow a list through locals and derived lists, and return True unless every use ignores its order."""
+        """Return True unless every use of a list ignores its order."""
+        return next(self.order_observers(sequence), None) is not None
+
+    def order_observers(self, sequence: ir.Expr) -> Iterator[Any]:
+        """Follow a list through locals and derived lists, and yield each IR node that may observe its order."""
         pending: list[Any] = [sequence]
         seen = set()
         while pending:
@@ -37,9 +42,9 @@ class ListUses:
                 seen.add(id(node))
                 for parent in self._parents[id(node)]:
                     if (carriers := self._carriers(node, parent)) is None:
-                        return True
-                    pending += carriers
-        return False
+                        yield parent
+                    else:
+                        pending += carriers
 
     def _carriers(self, node: Any, parent: Any) -> list[Any] | None:
         """Return the nodes to which `parent` passes on the order of `node`, or None if it may observe that order."""

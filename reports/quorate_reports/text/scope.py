@@ -7,7 +7,6 @@ import re
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
-from quorate.data.reasons.symmetry import AsymmetricModel, advise_on_asymmetry
 from quorate.data.results import CheckResult, ReducedSearch
 from quorate.data.verdict import Cut
 from quorate_reports.text.columns import text_width
@@ -20,6 +19,7 @@ from quorate_reports.text.wording import (
     format_duration,
     format_full_graph_uses,
     format_symmetry,
+    format_symmetry_breaks,
 )
 
 
@@ -45,18 +45,11 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
         _format_proof_line(result),
         *reduction_lines(result),
         f"Symmetry reduction: {format_symmetry(result.symmetry)}" if result.symmetry and is_reduced else "",
-        *_lost_symmetry_lines(result),
+        *(format_symmetry_breaks(result.symmetry) if result.symmetry else ()),
         *(format_full_graph_uses(result.symmetry) if result.symmetry else ()),
         _format_bounds_line(result, width),
     ]
     return [line for line in lines if line]
-
-
-def _lost_symmetry_lines(result: CheckResult) -> list[str]:
-    # Only a large search tests the model for symmetry, so a small one has another reason.
-    reason = result.symmetry and result.symmetry.why_not
-    breaks = reason.by if isinstance(reason, AsymmetricModel) else ()
-    return [f"No symmetry reduction: {printable(advise_on_asymmetry(item))}" for item in breaks]
 
 
 def reduction_lines(result: CheckResult) -> list[str]:

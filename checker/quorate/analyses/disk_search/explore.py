@@ -129,7 +129,7 @@ class DiskExploration:
             for node in symmetric_node_types(kind)
         }
         if metadata["symmetric"]:
-            finder.why_not = None
+            finder.resume_with([by_name[name] for name in metadata["symmetric"]])
         elif finder.is_pending and initial:
             # Called only to record why symmetry is not used.
             finder.build_canonicalizer(initial, 0, deadline)

@@ -152,7 +152,8 @@ class StoredLevels:
     def symmetry(self) -> Symmetry:
         """The symmetric node types, the number of stored representatives, and the reason if symmetry is not used."""
         stored = sum(part.count for parts in self.checkpoint.levels for part in parts)
-        return Symmetry(tuple(node.describe() for node in self.config.symmetric), stored, self.symmetry_finder.why_not)
+        nodes = tuple(node.describe() for node in self.config.symmetric)
+        return Symmetry(nodes, stored, self.symmetry_finder.why_not, breaks=self.symmetry_finder.breaks)
 
     def varying_bits(self, _: int | None = None) -> tuple[int, ...]:
         """Return a mask of the state bits that are not constant across all states."""

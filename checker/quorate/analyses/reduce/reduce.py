@@ -151,7 +151,9 @@ def _sum_cuts(results: Sequence[CheckResult]) -> tuple[Cut, ...]:
 
 def _sum_symmetry(reports: Sequence[Symmetry]) -> Symmetry:
     nodes = tuple(dict.fromkeys(node for report in reports for node in report.nodes))
-    return Symmetry(nodes, sum(report.kept for report in reports), None if nodes else reports[-1].why_not)
+    breaks = tuple(dict.fromkeys(asymmetry for report in reports for asymmetry in report.breaks))
+    why_not = None if nodes else reports[-1].why_not
+    return Symmetry(nodes, sum(report.kept for report in reports), why_not, breaks=breaks)
 
 
 def _without_coverage(result: CheckResult, build: ModelBuild, properties: tuple[Property, ...]) -> CheckResult:
