@@ -48,11 +48,11 @@ NAME_ADVICE = {
     "on onmsg onmessage handler recv": "write `@receive(Ping)` on a method that takes the message",
     "nat natural integer integers range byte": "write `Int(0, 3)`, with the lowest and the highest value",
     "str string text literal": "make the values members of an Enum class",
-    "union variant": "join records with |, as in `Ask | Vote`, or a type and None, as in `Worker | None`",
+    "variant": "join records with |, as in `Ask | Vote`, or a type and None, as in `Worker | None`",
     "maybe nullable": "write `Worker | None`",
     "array dict mapping function hashmap": "write Map(K, V, init=...)",
     "list lists queue deque sequence vec": "write Seq(T, max_len, init=...)",
-    "struct tuple": "write Record(field=T, ...)",
+    "struct": "write a dataclass, or Record(field=T, ...)",
     "subset powerset frozenset hashset": "write Set(T, init=...)",
     "multiset": "write Bag(T, capacity, init=...)",
 }

@@ -54,4 +54,19 @@ class Counter(Model):
         self.n = 0
 """,
     ),
+    Entry(
+        "Q509",
+        "local whose object may have changed",
+        "The compiler follows a reference by its path, and assumes that any two subscripts may be equal. If the object "
+        "at that path may have been replaced or moved, the action runs in CPython, which follows the object exactly. "
+        "Using a reference whose object has left the state is a runtime error.",
+        """\
+@action(i=Server, j=Server)
+def vote(self, i, j):
+    mine = self.votes[i]
+    self.votes[j] = set()
+    mine.add(j)
+#   ^^^^
+""",
+    ),
 )
