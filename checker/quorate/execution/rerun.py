@@ -44,6 +44,8 @@ from quorate.language.types import loss_actions
 MAX_STATES = 5_000
 """The maximum number of states searched to decide whether the goal of a `recoverable` property is reachable."""
 
+RUNTIME_CHECK_FAULTS = ("loop", "type")
+
 
 def rerun(model: Model, recorded: Trace) -> Rerun:
     """Replay the actions and arguments of the trace `recorded` in `model`, and report whether it still reproduces.
@@ -51,6 +53,11 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
     States are recomputed. If the model has gained or lost variables, only the shared variables are compared.
     """
     model = model_for_trace(model, recorded)
+    if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
+        # Only instrumented code detects this error, and the fallback instruments it. Imported lazily for speed.
+        from quorate.compiler.build import ModelBuild
+
+        ModelBuild(model).fallback()
     if recorded.source is None and recorded.kind == "run":
         recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state

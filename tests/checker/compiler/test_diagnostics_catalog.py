@@ -6,6 +6,7 @@ import pytest
 from lint_file import lint
 
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.diagnostics.errors_page import documented_entries
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
@@ -31,6 +32,8 @@ def written(tmp_path):
 
 
 def found_in(path, entry):
+    if entry.code == "Q911":
+        return [ModelBuild(find_model(str(path))).fallback().note]
     if entry.free_parameter is None:
         return lint(str(path))
     with pytest.raises(LoadError) as refused:
@@ -42,7 +45,7 @@ def found_in(path, entry):
 @pytest.mark.parametrize("entry", documented_entries(), ids=lambda entry: entry.code)
 def test_each_example_reports_its_code_at_the_marked_span(entry, written):
     source = entry.source()
-    found = [d for d in found_in(written(source), entry) if d.severity == "error" or entry.severity == "warning"]
+    found = [d for d in found_in(written(source), entry) if d.code[:2] != "Q9" or entry.code[:2] == "Q9"]
     assert [d.code for d in found] == [entry.code], [d.render() for d in found]
     [diagnostic] = found
     span = diagnostic.span

@@ -12,7 +12,6 @@ from contextlib import closing
 from dataclasses import replace
 from typing import TypeAlias
 
-from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import FailsOutsideScenario
 from quorate.data.reasons.vacuous import NeverReached
@@ -23,7 +22,7 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import SearchOptions
+from quorate.search.exploration import SearchOptions, search_kernel
 from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.scenario_search import ScenarioRestriction
 
@@ -105,7 +104,7 @@ class ScenarioChecker:
     def _can_finish(self, trace: Trace) -> bool:
         """Return True if the scenario can be completed from the last state of a trace."""
         model = self.scenario.model
-        kernel = kernel_for_build(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
+        kernel = search_kernel(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
         last = kernel.codec.encode(model._interpreter.state_from_data(trace.steps[-1].state))
         with closing(BreadthFirstSearch(kernel, [last], [], Limits(max_time=self._seconds_left()))) as search:
             search.interrupted = self.options.interrupted

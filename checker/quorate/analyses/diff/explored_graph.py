@@ -28,7 +28,7 @@ def get_or_create_exploration(
     cached: Exploration | None = build.space
     if cached is not None and cached.search.store.count <= (limits.max_states or math.inf):
         return nullcontext(cached)
-    return Exploration(build, (), SearchOptions(limits, interrupted, threads=1))
+    return Exploration(build, (), SearchOptions(limits, interrupted, threads=1), may_interpret=True)
 
 
 class ExploredModel:

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import ast
 import inspect
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterable, Iterator
+from pathlib import Path
 from types import FunctionType
 
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
+from quorate.language.call_graph import is_library_function
 from quorate.language.model import Model, user_classes
+from quorate.language.python_types import data_members
+from quorate.language.source.members import member_functions
 from quorate.language.transform.generated_functions import as_written, generated_tree
 
 
@@ -31,6 +35,14 @@ def find_methods(model: type[Model], names: Container[str]) -> Iterator[tuple[ty
                     continue
                 if not source.path.startswith("<") or source.path.startswith("<ipython"):
                     yield owner, name, source
+
+
+def find_data_methods(model: type[Model], names: Iterable[str]) -> Iterator[SourceFunction]:
+    """Yield the source of the named methods and properties of the dataclasses and named tuples in a model's types."""
+    members = (member for name in sorted(names) for member in data_members(model, name))
+    for function in dict.fromkeys(function for member in members for function in member_functions(member)):
+        if not is_library_function(function) and Path(function.__code__.co_filename).is_file():
+            yield SourceCache().function(function)
 
 
 def mentions_name(tree: ast.AST, name: str) -> bool:

@@ -13,7 +13,7 @@ from pathlib import Path
 from types import FunctionType
 
 from quorate.analyses.mutation.file_change import FileChange
-from quorate.analyses.mutation.methods import find_methods, mentions_name
+from quorate.analyses.mutation.methods import find_data_methods, find_methods, mentions_name
 from quorate.analyses.mutation.operators import (
     COMPARISONS,
     adjacent_literals,
@@ -21,7 +21,7 @@ from quorate.analyses.mutation.operators import (
     format_operand,
     swap_operator,
 )
-from quorate.compiler.source import SourceCache
+from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.extension_table import DATABASE_MUTANTS, load_hook
 from quorate.language.actions import ActionDeclaration
 from quorate.language.generated_steps import DeclaredTransaction
@@ -29,9 +29,10 @@ from quorate.language.history.erasure import history_lines
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.references import reference_names
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 from quorate.language.source.parse_cache import referenced_names
-from quorate.language.source.writes import MUTATING_METHODS, writes_in
+from quorate.language.source.writes import MUTATING_METHODS, root_name, writes_in
 
 SKIPPED_METHODS = MUTATING_METHODS | {"save", "delete"}
 """The methods that modify a collection, a network or a database row."""
@@ -60,16 +61,20 @@ class Mutant(FileChange):
 
 def generate_mutants(model: type[Model]) -> list[Mutant]:
     """Return all first-order mutants of a model's actions, their helpers and its unique constraints, in source order.
-    Inherited methods are included, but properties, `@constraint`s, history updates and helpers that are overridden
+    Inherited methods and those of dataclasses are included,
+    but properties, `@constraint`s, history updates and helpers that are overridden
     without calling `super()` are not."""
     mutants: list[Mutant] = list(load_hook(DATABASE_MUTANTS)(model)) if model._has_database else []
-    for owner, name, source in find_methods(model, names_used_by_actions(model)):
+    used = names_used_by_actions(model)
+    for source in find_data_methods(model, used):
+        mutants += _MethodMutator(source.code.__module__, source, model).generate()
+    for owner, name, source in find_methods(model, used):
         # Mutate the `def` in the class body, not the wrapper that a decorator returns.
         function = inspect.unwrap(source.code)
         if function.__qualname__.endswith(f"{owner.__name__}.{name}") and _is_action_or_helper(model, owner, name):
             source = source if function is source.code else SourceCache().function(function)
             if Path(source.path).is_file():
-                generated = _MethodMutator(owner.__module__, Path(source.path), source.tree).generate()
+                generated = _MethodMutator(owner.__module__, source, model).generate()
                 skipped = history_lines(vars(owner)[name])
                 mutants += [mutant for mutant in generated if mutant.line not in skipped]
     return sorted(dict.fromkeys(mutants), key=lambda mutant: mutant.source_order)
@@ -93,7 +98,9 @@ def _calls_overridden(function: object, name: str) -> bool:
 
 
 class _MethodMutator:
-    def __init__(self, module: str, path: Path, function: ast.FunctionDef) -> None:
+    def __init__(self, module: str, source: SourceFunction, model: type[Model]) -> None:
+        path, function = Path(source.path), source.tree
+        self.references = reference_names(source.code, model)
         self.text, self.module, self.path, self.function = FileText(path), module, path, function
         parameters = [argument.arg for argument in (*function.args.posonlyargs, *function.args.args)]
         self.self_name, self.arguments = next(iter(parameters), ""), set(parameters[1:])
@@ -140,7 +147,11 @@ class _MethodMutator:
     def _writes_state(self, node: ast.Assign | ast.AugAssign) -> bool:
         """Return True if the statement assigns to the state. Skipping an assignment to a local would only unbind it."""
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-        return all(mentions_name(target, self.self_name) for target in targets)
+        return all(mentions_name(target, self.self_name) or self._is_below_reference(target) for target in targets)
+
+    def _is_below_reference(self, target: ast.expr) -> bool:
+        root = root_name(target)
+        return root is not None and root is not target and root.id in self.references
 
     def _negate_condition(self, condition: ast.expr, operator: str) -> None:
         if isinstance(condition, ast.UnaryOp) and isinstance(condition.op, ast.Not):

@@ -76,13 +76,13 @@ class Counter(Model):
     Entry(
         "Q007",
         "reserved name",
-        "`properties`, `lemmas`, `expected` and `fault_actions` configure a model, and some names that start with an "
+        "`properties`, `lemmas` and `fault_actions` configure a model, and some names that start with an "
         "underscore belong to Quorate, as does the step `lose_network` of a network with `loss=True`. Rename the "
         "declaration.",
         """\
 class Counter(Model):
-    expected = Int(0, 2, init=0)
-    #          ^^^^^^^^^^^^^^^^^
+    lemmas = Int(0, 2, init=0)
+    #        ^^^^^^^^^^^^^^^^^
     n = Int(0, 2, init=0)
 """,
     ),

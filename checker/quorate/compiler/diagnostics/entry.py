@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from dataclasses import dataclass
 
-EXAMPLE_IMPORTS = "import random\nfrom enum import Enum\nfrom quorate import *\n\n\n"
+EXAMPLE_IMPORTS = "import random\nfrom dataclasses import dataclass\nfrom enum import Enum\nfrom quorate import *\n\n\n"
 
 EXAMPLE_MODEL = """\
 class Role(Enum):
@@ -35,7 +35,8 @@ class Entry:
     """The documentation of one diagnostic code: a title, an explanation and an example.
 
     The example is a whole file, or members to add to `model`. A `# ^^^` line marks the reported span in the line above
-    it. If `free_parameter` is set, the example fails only in a proof for every value of that parameter.
+    it. If `free_parameter` is set, the example fails only in a proof for every value of that parameter. If
+    `is_limit`, the example is valid Python that the compiler does not translate, so a search runs it in CPython.
     """
 
     code: str
@@ -44,11 +45,12 @@ class Entry:
     example: str
     model: str = EXAMPLE_MODEL
     free_parameter: str | None = None
+    is_limit: bool = False
 
     @property
     def severity(self) -> str:
-        """The severity: "warning" for Q9xx codes, which do not block a check, and "error" for all others."""
-        return "warning" if self.code.startswith("Q9") else "error"
+        """The severity: "warning" for Q9xx codes and limits, which do not block a check, and otherwise "error"."""
+        return "warning" if self.is_limit or self.code.startswith("Q9") else "error"
 
     def source(self) -> str:
         """Return the example as a complete source file."""

@@ -17,9 +17,13 @@ INTRODUCTION = """\
 `quorate check` reports all of a model's compile errors before exploring any state, and exits with code 150.
 `--only-read` stops after compiling. Diagnostic codes are never reused.
 
+Some diagnostics are limits of the compiler rather than mistakes. They do not stop a search, which runs that action or
+property in CPython ([Q911](#q911-code-that-runs-in-cpython)). One code can stand for both kinds.
+
 In the examples, `# ^^^` marks the reported location. They assume these imports:
 
     import random
+    from dataclasses import dataclass
     from enum import Enum
     from quorate import *
 
@@ -81,7 +85,8 @@ def _section_note(prefix: str) -> str:
 
 
 def _format_entry(entry: Entry) -> str:
-    return f"### {entry.code}: {entry.title}\n\n{entry.explanation}\n\n{_python_code_block(entry.example)}"
+    explanation = entry.explanation + (" This example runs in CPython." if entry.is_limit else "")
+    return f"### {entry.code}: {entry.title}\n\n{explanation}\n\n{_python_code_block(entry.example)}"
 
 
 def _python_code_block(source: str) -> str:

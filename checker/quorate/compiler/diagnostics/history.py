@@ -68,5 +68,6 @@ def vote(self, i, j):
     mine.add(j)
 #   ^^^^
 """,
+        is_limit=True,
     ),
 )

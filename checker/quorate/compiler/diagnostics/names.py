@@ -20,7 +20,7 @@ def lead(self, i):
     Entry(
         "Q102",
         "`while` in an action",
-        "Loops must be bounded. Use `for _ in range(LIMIT)` with `break`, and add `else: assert False` to detect a "
+        "A compiled loop must be bounded. Use `for _ in range(LIMIT)` with `break`, and add `else: assert False` to detect a "
         "limit that is too low.",
         """\
 @action()
@@ -29,6 +29,7 @@ def fill(self):
 #   ^^^^^^^^^^^^^^^^^^^^^^^^
         self.log.append(0)
 """,
+        is_limit=True,
     ),
     Entry(
         "Q103",
@@ -42,6 +43,7 @@ def pop(self):
 #       ^^^^^^^^^^^^^^^^
     self.log.pop()
 """,
+        is_limit=True,
     ),
     Entry(
         "Q104",
@@ -54,6 +56,7 @@ def lead(self, i):
 #            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
     self.role[i] = Role.LEADER
 """,
+        is_limit=True,
     ),
     Entry(
         "Q105",
@@ -65,6 +68,7 @@ def quorum_votes(m):
     return all(len(m.votes[i]) > m.servers / 2 + 1 for i in m.Server)
 #                                ^^^^^^^^^^^^^
 """,
+        is_limit=True,
     ),
     Entry(
         "Q106",
@@ -88,6 +92,7 @@ def note(self, i):
 #   ^^^^^^^^^^^^^
     self.term[i] = first
 """,
+        is_limit=True,
     ),
     Entry(
         "Q108",
@@ -115,13 +120,14 @@ def lead(self, i):
     Entry(
         "Q110",
         "recursion",
-        "Helpers are inlined, so they cannot recurse. Use `for`.",
+        "The compiler inlines helpers, so they cannot recurse. Use `for`.",
         """\
 @invariant
 def total(m):
     return m.total()
 #          ^^^^^^^^^
 """,
+        is_limit=True,
     ),
     Entry(
         "Q111",
@@ -173,6 +179,7 @@ def advance(self, i):
     self.term[i] = t
 #                  ^
 """,
+        is_limit=True,
     ),
     Entry(
         "Q203",
@@ -266,14 +273,15 @@ def lead(self, i):
     ),
     Entry(
         "Q211",
-        "unsupported function",
-        "A model can call only its helpers and a few built-ins. See the "
+        "impure or unsupported function",
+        "A model must depend only on its state and arguments, so it cannot use randomness, clocks or I/O. A pure "
+        "function that the compiler lacks runs in CPython. See the "
         "[replacements](#replacements-for-python-functions).",
         """\
 @action(i=Server)
 def wait(self, i):
     self.term[i] = random.randint(0, 5)
-#                  ^^^^^^^^^^^^^^^^^^^^
+#                  ^^^^^^
 """,
     ),
     Entry(

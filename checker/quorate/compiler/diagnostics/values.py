@@ -109,6 +109,7 @@ def advance(self, i):
     self.term[i] = 1 if self.leader == i else self.role[i]
 #                  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
 """,
+        is_limit=True,
     ),
     Entry(
         "Q310",
@@ -149,6 +150,7 @@ def note(self, i):
 #              ^^^^^^^^^^
     require(len(seen) > 0)
 """,
+        is_limit=True,
     ),
     Entry(
         "Q313",
@@ -188,6 +190,7 @@ def look(self):
     require(self.order.key == 3)
 #           ^^^^^^^^^^^^^^
 """,
+        is_limit=True,
     ),
 )
 
@@ -227,6 +230,7 @@ def elect(self, i):
 #            ^^^^^^^^^^^^^^^^^^^^^^^^^^
     self.role[i] = Role.LEADER
 """,
+        is_limit=True,
     ),
     Entry(
         "Q404",
@@ -251,6 +255,7 @@ def elect(self):
 #           ^^^^^^^^^^^^^^^^^^
     self.log.append(0)
 """,
+        is_limit=True,
     ),
 )
 
@@ -280,15 +285,19 @@ def shrink(self):
     ),
     Entry(
         "Q503",
-        "in-place change of a local",
-        "Locals are copies. Modify the state variable, or build a new value.",
+        "in-place change of a shared local",
+        "A collection that is not in the state can be changed in compiled code only while it has one name. An operator "
+        "such as `+=` on a local that holds a part of the state is an error, because it is ambiguous: call a method, or "
+        "assign a new value.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
-    mine = self.votes[i]
-    mine.add(j)
+    seen = heard = set()
+    seen.add(j)
 #   ^^^^
+    self.votes[i] = heard
 """,
+        is_limit=True,
     ),
     Entry(
         "Q504",
@@ -313,6 +322,7 @@ def take(self, i):
     self.term[i] = 1 + self.log.pop()
 #                      ^^^^^^^^^^^^^^
 """,
+        is_limit=True,
     ),
     Entry(
         "Q506",
@@ -325,5 +335,6 @@ def lead(self, i):
     self = 1
 #   ^^^^
 """,
+        is_limit=True,
     ),
 )

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
-from quorate.data.reasons.advice import ExpectedViolationMissed, SuggestedCommand, SuggestInvariant
+from quorate.data.reasons.advice import ExpectedViolationMissed, HiddenBugWarning, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
 from quorate.execution.trace_files.trace_file import sanitize_file_name
@@ -196,8 +196,9 @@ class CheckCommand:
 
         write_sweep(self.page, grid.swept, rows, verbose=self.options.verbose)
         self._write_not_checked(runs)
-        # Notes on untaken actions differ from point to point, so only those on broken variants are shown.
-        notes = dict.fromkeys(note for run in runs for note in run.notes if isinstance(note, ExpectedViolationMissed))
+        # Notes on untaken actions differ from point to point, so they are left out.
+        shown = ExpectedViolationMissed, HiddenBugWarning
+        notes = dict.fromkeys(note for run in runs for note in run.notes if isinstance(note, shown))
         write_notes(self.page, list(notes))
         failed = next((run for run in runs if run.files), None)
         if failed is not None:

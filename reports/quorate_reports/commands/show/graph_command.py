@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never, get_args
 
 from quorate.analyses.show.results import StateGraph
 from quorate.analyses.show.state_graph import DEFAULT_MAX_STATES, state_graph
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
 from quorate.data.nouns import pluralize
 from quorate.data.quantities import parse_count
@@ -16,6 +17,7 @@ from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.types import NetworkType
 from quorate.search.interpreted_search import TooManyStatesError
+from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.show.options import ShowOptions, resolve_format, write_output_file
@@ -105,9 +107,11 @@ class GraphCommand:
         radius = (0 if draws_states else 1) if options.radius is None else options.radius
         # Around a trace, the limit also bounds the search for the inevitable step, whose states are not drawn.
         limit = min(self.max_nodes, self.max_states) if draws_states and trace is None else self.max_states
+        build = ModelBuild(instance)
+        announce_interpreted_code(self.errors, build)
         try:
             graph = state_graph(
-                instance,
+                build,
                 group_by=options.group_by,
                 around=trace,
                 radius=radius,
