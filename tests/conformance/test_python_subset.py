@@ -16,11 +16,12 @@ from quorate.data.errors import LoadError
 PAGE = (Path(__file__).parents[2] / "docs/reference/python-subset.md").read_text()
 MODEL, *BLOCKS = re.findall(r"```py\n(.*?)```", PAGE, re.DOTALL)
 ACCEPTED = [example for block in BLOCKS for example in block.split("\n\n")]
-DIFFS = re.search(r"```diff\n(.*?)```", PAGE, re.DOTALL)[1].split("\n\n")
+LIMITS, MISTAKES = (block.split("\n\n") for block in re.findall(r"```diff\n(.*?)```", PAGE, re.DOTALL))
+DIFFS = [*LIMITS, *MISTAKES]
 REFUSED = ["\n".join(re.findall(r"(?m)^-(.*)", diff)) for diff in DIFFS]
 REWRITES = ["\n".join(re.findall(r"(?m)^\+(.*)", diff)) for diff in DIFFS]
 
-# The page's last paragraph names these by their keywords.
+# The page describes these in prose, or they are too rare in a method to need an example.
 WITHOUT_EXAMPLE = """
 FunctionDef AsyncFunctionDef ClassDef TypeAlias Import ImportFrom Global Nonlocal With AsyncWith AsyncFor Await Yield
 YieldFrom TryStar TemplateStr Interpolation
@@ -67,8 +68,10 @@ def test_examples_behave_as_in_cpython(examples, load, probe):
 
 
 @pytest.mark.parametrize("example", REFUSED)
-def test_a_refusal_has_a_hint(example, load):
-    assert errors_of(load([example]))[0].hint
+def test_a_refusal_has_a_hint_and_is_in_the_right_section(example, load):
+    errors = errors_of(load([example]))
+    assert errors[0].hint
+    assert all(error.is_limit for error in errors) == (example in REFUSED[: len(LIMITS)])
 
 
 def test_the_page_covers_every_statement_and_expression():

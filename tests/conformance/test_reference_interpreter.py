@@ -40,6 +40,9 @@ UNKNOWN = {
     "Assume",
     "History",
     "checkpoint",
+    # The reference interpreter has only `Record` and `|`, which these two are translated to.
+    "Tuple",
+    "Union",
 }
 LANGUAGE = {name for name in quorate.__all__ if re.search(rf"\b{name}\b", EXAMPLES)} - UNKNOWN
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
