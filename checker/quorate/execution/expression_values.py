@@ -8,7 +8,9 @@ from collections.abc import Iterator, KeysView, ValuesView
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.language.aliases import EXPRESSION_FILENAME
+from quorate.language.aliases import EXPRESSION_FILENAME, aliased_type
+from quorate.language.declarations import Declaration
+from quorate.language.model import Model
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.types import Compound, Type
 
@@ -37,7 +39,12 @@ def try_eval(node: ast.expr, env: dict[str, Any]) -> Any:
 
 def evaluate(node: ast.expr, env: dict[str, Any]) -> Any:
     expression = ast.fix_missing_locations(ast.Expression(node))
-    return eval(compile(expression, EXPRESSION_FILENAME, "eval"), env)  # trusted: the model's own source
+    value = eval(compile(expression, EXPRESSION_FILENAME, "eval"), env)  # trusted: the model's own source
+    if isinstance(value, Declaration):
+        # A module-level type has values only while a model is on the stack, but the caller may iterate over it later.
+        models = (item for item in env.values() if isinstance(item, Model))
+        return next((kind for model in models if (kind := aliased_type(model, value)) is not None), value)
+    return value
 
 
 def iter_bindings(generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:

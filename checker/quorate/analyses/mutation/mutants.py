@@ -61,9 +61,8 @@ class Mutant(FileChange):
 
 def generate_mutants(model: type[Model]) -> list[Mutant]:
     """Return all first-order mutants of a model's actions, their helpers and its unique constraints, in source order.
-    Inherited methods and those of dataclasses are included,
-    but properties, `@constraint`s, history updates and helpers that are overridden
-    without calling `super()` are not."""
+    Inherited methods and those of dataclasses are included, but properties, `@constraint`s, history updates and helpers
+    that are overridden without calling `super()` are not."""
     mutants: list[Mutant] = list(load_hook(DATABASE_MUTANTS)(model)) if model._has_database else []
     used = names_used_by_actions(model)
     for source in find_data_methods(model, used):

@@ -8,7 +8,8 @@ CONSTRUCT_ERRORS = (
     Entry(
         "Q101",
         "unsupported construct",
-        "`quorate help language` lists the supported Python subset.",
+        "`quorate help language` lists what compiles. Other pure code runs in CPython, but no variable outside the "
+        "state may change.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -20,8 +21,8 @@ def lead(self, i):
     Entry(
         "Q102",
         "`while` in an action",
-        "A compiled loop must be bounded. Use `for _ in range(LIMIT)` with `break`, and add `else: assert False` to detect a "
-        "limit that is too low.",
+        "A compiled loop must be bounded. Use `for _ in range(LIMIT)` with `break`, and add `else: assert False` to "
+        "detect a limit that is too low.",
         """\
 @action()
 def fill(self):

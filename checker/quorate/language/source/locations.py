@@ -6,6 +6,7 @@ import ast
 import enum
 import linecache
 import os
+import re
 import sys
 import types
 from collections.abc import Iterable, Iterator
@@ -170,14 +171,26 @@ def _class_source_path(model: type) -> str | None:
     return next(paths, None) or getattr(sys.modules.get(model.__module__), "__file__", None)
 
 
+_INSTALLED_PACKAGE = re.compile(r"(?:site|dist)-packages[/\\](\w+)")
+MODEL_PACKAGES: set[str] = set()
+"""The top-level packages that have defined a model."""
+
+
 def is_quorate_source(path: str) -> bool:
     return path.startswith(_PACKAGE_DIR)
 
 
 def is_library_path(path: str) -> bool:
-    """Return True for a file of Quorate or of the standard library."""
+    """Return True for a file of Quorate, of the standard library, or of an installed package that has no models."""
     is_standard = path.startswith(_STANDARD_DIR) and "-packages" not in path
-    return is_standard or path.startswith(("<frozen", _PACKAGE_DIR))
+    if is_standard or path.startswith(("<frozen", _PACKAGE_DIR)):
+        return True
+    installed = _INSTALLED_PACKAGE.search(path)
+    return installed is not None and not _uses_quorate(installed[1])
+
+
+def _uses_quorate(package: str) -> bool:
+    return package.startswith("quorate") or package in MODEL_PACKAGES
 
 
 def is_library_module(module: types.ModuleType | None) -> bool:
