@@ -179,7 +179,7 @@ def test_hint_fixes_network_overflow(load):
 def test_hint_fixes_initial_set_of_all_nodes(load):
     body = """
     Server = Node(2)
-    members = Set(Server, init=set(Server))
+    members = Set(Server, init={s for s in Server if s})
 
     @action(s=Server)
     def leave(self, s):
@@ -193,7 +193,7 @@ def test_hint_fixes_initial_set_of_all_nodes(load):
         find_model(load(body))
     assert refusal.value.diagnostics[0].hint.startswith("write init=... and assign the value in an @init method")
     start = "    @init\n    def start(self):\n        self.members = set(self.Server)\n"
-    assert check(find_model(load(body.replace("set(Server)", "...") + start))).states.distinct == 4
+    assert check(find_model(load(body.replace("{s for s in Server if s}", "...") + start))).states.distinct == 4
 
 
 POLLER = """

@@ -364,6 +364,20 @@ INITIAL_STATES = [
         on="Channels",
     ),
     fault(
+        "the set of all nodes starts empty",
+        "collection_encodings",
+        "return lambda item: True",
+        "return lambda item: False",
+        on="Roster",
+    ),
+    fault(
+        "a dict over all nodes starts with another value",
+        "collection_encodings",
+        "map(self.values.initial, init.values())\n",
+        "map(self.values.initial, [1])\n",
+        on="Roster",
+    ),
+    fault(
         "an @init method is skipped",
         "model_formulas",
         "encode_action(self.theory, self.inits, n, declared, {})",

@@ -213,6 +213,22 @@ class Counting(Cluster):
         return self.switches <= self.top
 
 
+class Roster(Cluster):
+    N = Cluster.N
+    waiting = Set(N, init=set(N))
+    credit = Map(N, Int(0, 2), init=dict.fromkeys(N, 2))
+
+    @action(n=Cluster.N)
+    def serve(self, n):
+        require(n in self.waiting)
+        self.waiting.remove(n)
+        self.credit[n] = 0
+
+    @invariant
+    def waiting_nodes_have_credit(self):
+        return all(self.credit[n] > 0 for n in self.waiting)
+
+
 class AdoptsOlderVote(Paxos):
     """Chooses two values with three ballots. Release 1.2.0 proved its agreement for any size."""
 

@@ -6,6 +6,11 @@ from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_models
 
 
+def refusals(spec):
+    """Return the diagnostics for the code that does not compile: the mistakes, or else the limits of the compiler."""
+    return [diagnostic for diagnostic in lint(spec) if diagnostic.severity == "error" or diagnostic.is_limit]
+
+
 def lint(spec):
     """Return the errors and warnings of the models that `spec` names, in source order."""
     try:

@@ -43,10 +43,10 @@ from quorate.execution.violation_parts import (
     with_derived_names,
 )
 from quorate.language.enabled import bound_guard
+from quorate.language.members import method_function
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
-from quorate.language.source.members import method_function
 from quorate.language.source.scopes import visible_names
 from quorate.language.state import State
 

@@ -10,6 +10,7 @@ from typing import Any
 from quorate.data.errors import DeclarationError
 from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, unwrap_var
+from quorate.language.string_types import string_enum
 from quorate.language.types import Type
 
 COLLECTIONS = (Set, Seq, Bag)
@@ -92,6 +93,8 @@ def _infer_type(constants: Collection[Any]) -> Declaration:
         return Bool()
     if kinds == {int}:
         return Int(min(present), max(present))
+    if kinds == {str}:
+        return Members(string_enum(tuple(sorted(set(present)))))
     if len(kinds) == 1 and issubclass(next(iter(kinds)), enum.Enum):
         return Members(next(iter(kinds)))
     parts = [part for value in present if isinstance(value, TABLE_TYPES) for part in value]
@@ -100,8 +103,6 @@ def _infer_type(constants: Collection[Any]) -> Declaration:
     if parts and kinds == {frozenset}:
         return Set(_infer_type(parts))
     hint = "declare one argument per element, and write require((a, b) in TABLE)"
-    if str in kinds:
-        hint = "make them members of an Enum"
     raise DeclarationError("Q003", "cannot infer a single type for the values of an argument", hint)
 
 

@@ -52,7 +52,7 @@ NAME_ADVICE = {
     "maybe nullable": "write `Worker | None`",
     "array dict mapping function hashmap": "write Map(K, V, init=...)",
     "list lists queue deque sequence vec": "write Seq(T, max_len, init=...)",
-    "struct": "write a dataclass, or Record(field=T, ...)",
+    "struct": "write Record(field=T, ...)",
     "subset powerset frozenset hashset": "write Set(T, init=...)",
     "multiset": "write Bag(T, capacity, init=...)",
 }

@@ -7,11 +7,11 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.call_graph import CallGraph
+from quorate.language.members import method_function
 from quorate.language.overrides import LIST_ATTRIBUTES
 from quorate.language.properties.base import Property
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.reserved_names import error_at
-from quorate.language.source.members import method_function
 from quorate.language.types import loss_actions
 
 

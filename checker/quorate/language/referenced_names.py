@@ -5,8 +5,8 @@ from __future__ import annotations
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph
 from quorate.language.generated_steps import DeclaredTransaction
+from quorate.language.members import method_function
 from quorate.language.model import Model
-from quorate.language.source.members import method_function
 
 
 def names_used_by_actions(model: type[Model]) -> set[str]:

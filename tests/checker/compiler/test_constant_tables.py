@@ -3,7 +3,7 @@
 from enum import Enum
 
 import pytest
-from lint_file import lint
+from lint_file import refusals
 
 from quorate import Int, Model, Var, action, check, invariant, require
 
@@ -93,7 +93,7 @@ def test_missing_key_is_a_runtime_error():
         ("SEEN.add(self.n)", "Q503", "declare a state variable"),
         ("self.n = DEEP[1][2]", "Q310", "TABLE[a, b]"),
         ("fares = FARES", "Q310", "constant collection"),
-        ("self.n = FARES.pop(1)", "Q212", "for key in TABLE"),
+        ("self.n = FARES.pop(1)", "Q503", "declare a state variable"),
         ("for one in SEEN: self.n = one", "Q111", "a tuple"),
     ],
 )
@@ -110,6 +110,6 @@ class Fares(Model):
         self.n = 1
         {body}
 """)
-    (error,) = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
+    (error,) = refusals(str(path))
     assert error.code == code
     assert cure in error.hint

@@ -49,7 +49,8 @@ def test_only_the_refused_call_is_reported(case, tmp_path):
     path.write_text(MODEL.format(**VALID | case))
     with pytest.raises(LoadError) as refusal:
         compile_model(find_model(str(path))())
-    assert [diagnostic.message for diagnostic in refusal.value.diagnostics] == ["bytes cannot be called in a model"]
+    [diagnostic] = refusal.value.diagnostics
+    assert diagnostic.message == "bytes cannot be called in compiled code"
 
 
 NESTED = """for n in bytes(self.seen):

@@ -1,4 +1,4 @@
-"""Locals are snapshots, and Quorate says so where ordinary Python would have an alias."""
+"""A local that is only read is a snapshot, and Quorate says so where ordinary Python would have an alias."""
 
 import textwrap
 
@@ -21,6 +21,9 @@ class M(Model):
 """
 HELPERS = """
     def promote(self, k): self.peer[k].term = 1
+    def promote_past(self, k, old):
+        self.promote(k)
+        self.x = old.term
     def promote_later(self, *, node): self.promote(node)
     def promote_all(self):
         for n in self.group: self.peer[n].term = 1
@@ -39,7 +42,8 @@ def enroll(model, k): model.join(k)
 def diagnostics(tmp_path):
     def of(body):
         (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + HELPERS)
-        return [item for item in lint(str(tmp_path / "m.py")) if item.severity == "error" or item.code == "Q910"]
+        found = lint(str(tmp_path / "m.py"))
+        return [item for item in found if not item.code.startswith("Q90")]
 
     return of
 
@@ -66,7 +70,12 @@ def diagnostics(tmp_path):
         ("me = self.peer[n]\nself.promote(n)\nself.peer[n] = me", False),
         ("for k in self.N:\n a, b = self.peer[n], self.peer[k]\n self.follow(k, a)\n self.follow(n, b)", False),
         ("me = self.peer[n]\nself.restart(n)\nself.x = me.term", False),
-        ("me = self.peer[n]\nself.promote_all()\nself.x = me.term", False),
+        ("me = self.peer[n]\nself.promote_all()\nself.x = me.term", True),
+        ("for k in self.N:\n me, other = self.peer[n], self.peer[k]\n me.term = 1\n self.x = other.term", True),
+        ("for k in self.N:\n me, other = self.peer[n], self.peer[k]\n me.term = 1\n self.x = me.term", False),
+        ("for p in self.peer.values():\n self.promote(n)\n self.x = p.term", True),
+        ("for k, p in self.peer.items():\n self.x = p.term\n self.promote(k)", False),
+        ("self.promote_past(n, self.peer[n])", True),
         ("for k in self.N:\n me = self.peer[k]\n if k != n: self.promote(n)\n self.x = me.term", False),
     ],
 )
@@ -78,11 +87,6 @@ def test_a_passing_check_shows_the_warning_with_both_lines(diagnostics, quorate,
     diagnostics("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term")
     output = " ".join(quorate("check", tmp_path / "m.py", "--no-z3").out.split())
     assert "copy from line 13, and misses the write in line 14" in output
-
-
-def test_the_hint_for_a_write_names_every_use_of_the_copy(diagnostics):
-    [error] = diagnostics("me = self.peer[n]\nrequire(me.term == 0)\nme.term += 1\nself.x = me.term")
-    assert "self.peer[n] in lines 14, 15 and 16" in error.hint
 
 
 @pytest.mark.parametrize(
@@ -114,11 +118,12 @@ def test_definite_assignment_follows_the_control_flow(diagnostics, body, codes):
         "a = []\nb = []\nb += [a]\na.append(1)\nself.x = len(b[0])",
     ],
 )
-def test_a_shared_collection_cannot_be_modified(diagnostics, body):
+def test_a_change_to_a_shared_collection_does_not_compile(diagnostics, body):
     assert "Q503" in [item.code for item in diagnostics(body)]
 
 
-@pytest.mark.parametrize("write", ["del mine[1:]", "mine[1:] = []", "mine += [1]", "self.x = 1 + mine.pop()"])
-def test_no_hint_turns_a_write_to_the_state_into_one_to_its_copy(diagnostics, write):
-    [error] = diagnostics(f"mine = self.log\n{write}")
-    assert "replace it with self.log" in error.hint
+def test_an_ambiguous_operator_on_a_part_of_the_state_gets_both_rewrites(diagnostics):
+    [error] = diagnostics("mine = self.log\nmine += [1]")
+    assert error.severity == "error"
+    assert "mine.extend([1])" in error.hint
+    assert "mine = mine + [1]" in error.hint

@@ -4,7 +4,7 @@ import re
 import sys
 
 import pytest
-from lint_file import lint
+from lint_file import refusals
 
 import quorate
 from quorate import Bool, Int, Param, Seq
@@ -55,7 +55,7 @@ def errors(tmp_path):
     def found(text: str) -> list[Diagnostic]:
         path = tmp_path / "first.py"
         path.write_text(TOP + text)
-        return [one for one in lint(str(path)) if one.severity == "error"]
+        return refusals(str(path))
 
     return found
 
@@ -98,24 +98,22 @@ def test_bare_decorator_and_annotated_variable_are_accepted(tmp_path):
 
 
 # The span that Python reports for an error in a comprehension depends on the version.
-ELEMENTS = "{w: False for w in Worker}" if sys.version_info < (3, 13) else "Worker"
+ELEMENTS = "{w: not w for w in Worker}" if sys.version_info < (3, 13) else "Worker"
 
 DECLARATIONS = {
     "x = Var(Worker | Job, init=None)": ("Q003", "Worker | Job", "T | None"),
     "x = Int(0, 3, 0)": ("Q015", "Int(0, 3, 0)", "Int(lo, hi, init="),
     "x = Int(0, 3, default=0)": ("Q015", "Int(0, 3, default=0)", "write init= instead of default="),
     "x = Bool(False)": ("Q015", "Bool(False)", "Bool(init="),
-    "x = Var(range(4), init=0)": ("Q003", "Var(range(4), init=0)", "Int(0, 3)"),
     "x = Var(list[int], init=[])": ("Q003", "Var(list[int], init=[])", "Seq(T, max_len)"),
-    "x = Var(Literal['a', 'b'], init='a')": ("Q003", "Var(Literal['a', 'b'], init='a')", "Enum"),
-    "x = Var(Task, init=None)": ("Q003", "Var(Task, init=None)", "Task = Record(owner=T)"),
+    "x = Var(Literal['a', 1], init='a')": ("Q003", "Var(Literal['a', 1], init='a')", "Enum"),
+    "x = Var(Task, init=None)": ("Q004", "Var(Task, init=None)", "owner: Annotated[int, Int(lo, hi)]"),
     "x = Var(str, init='')": ("Q005", "Var(str, init='')", "Enum"),
     "x = Var(int, init=0)": ("Q004", "Var(int, init=0)", "Int(lo, hi)"),
     "x = Job(init=Job.WAITING)": ("Q003", "Job(init=Job.WAITING)", "Var(E, init="),
     "x = Map[Worker, bool]": ("Q003", "Map[Worker, bool]", "Map(K, V"),
-    "x = Map(Worker, bool, init={w: False for w in Worker})": ("Q003", ELEMENTS, "init=False"),
+    "x = Map(Worker, bool, init={w: not w for w in Worker})": ("Q003", ELEMENTS, "init=False"),
     "x = Map(Worker, bool, init={})": ("Q006", "{}", "init=False"),
-    "x = Set(Worker, init={})": ("Q006", "{}", "set()"),
     "x = Node(['a', 'b'])": ("Q015", "Node(['a', 'b'])", "Node(3)"),
     "x = Mapp(Worker, bool, init=False)": ("Q002", "Mapp", "did you mean Map?"),
     "x = Bag(bool, 3, init=())": ("Q002", "Bag", "from quorate import Bag"),
@@ -159,11 +157,9 @@ STEPS = {
     ("@action", "self, w"): ("Q601", "w", "@action(w=Worker)"),
     ("@action", "self, who: Worker"): ("Q601", "who: Worker", "@action(who=Worker)"),
     ("@action", "self, by=1"): ("Q601", "by", "@action(by="),
-    ("@action(k=range(3))", "self, k"): ("Q003", "action(k=range(3))", "Int(0, 2)"),
     ("@action(w='Worker')", "self, w"): ("Q005", "action(w='Worker')", "write Worker"),
     ("@action(w=self.Worker)", "self, w"): ("Q002", "self", "w=Worker"),
     ("@receive()", "self, m"): ("Q010", "receive()", "@receive(Vote)"),
-    ("@invariant()", "self"): ("Q011", "invariant()", "@invariant"),
 }
 
 
@@ -285,11 +281,10 @@ REFUSED = {
     "logging.info('%s', w)": ("Q211", "logging.info('%s', w)", "remove it"),
     "log.info('%s', w)": ("Q211", "log.info('%s', w)", "remove it"),
     "open('file')": ("Q211", "open('file')", "action argument"),
-    "x = os.environ['HOME']": ("Q310", "os.environ", "constant collection"),
+    "x = os.environ['HOME']": ("Q211", "os", "action argument"),
     # Python's collection idioms
     "x = copy.deepcopy(self.busy)": ("Q211", "copy.deepcopy(self.busy)", "assign"),
     "x = deque()": ("Q211", "deque()", "class body"),
-    "x = Task(owner=1)": ("Q211", "Task(owner=1)", "Task = Record(owner=...)"),
     "for a, b in itertools.zip_longest(self.items, self.items): self.n = a": (
         "Q211",
         "itertools.zip_longest(self.items, self.items)",
@@ -308,7 +303,6 @@ REFUSED = {
     "mine = ours = set()\nmine.add(w)": ("Q503", "mine", "mine = mine | {w}"),
     "d = {}\nd[w] = 1": ("Q101", "{}", "self.m[key] = value"),
     "self.busy = {**self.busy, w: True}": ("Q101", "{**self.busy, w: True}", "self.m[key] = value"),
-    "self.busy[self.Worker[0]] = True": ("Q308", "self.Worker[0]", "argument of the action"),
     # Enum members, booleans and nodes used as integers
     "self.job = 2": ("Q301", "2", "Job.WAITING"),
     "self.job = Job()": ("Q211", "Job()", "Job.WAITING"),

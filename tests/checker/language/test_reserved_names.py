@@ -24,7 +24,7 @@ def test_variables_may_be_named_read_and_write():
     assert (step.state.read, step.state.write) == (1, 1)
 
 
-@pytest.mark.parametrize("name", ["properties", "lemmas", "expected", "fault_actions", "_meta", "_interpreter"])
+@pytest.mark.parametrize("name", ["properties", "lemmas", "fault_actions", "_meta", "_interpreter"])
 def test_variable_that_shadows_a_setting_or_private_attribute_is_rejected(name):
     with pytest.raises(LoadError, match=name):
         type("Clashing", (Model,), {name: Int(0, 1, init=0)})

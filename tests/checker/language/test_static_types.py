@@ -15,7 +15,7 @@ import quorate
 from quorate.extensions.database import queries
 from quorate.language.declarations import Declaration
 from quorate.language.params import Param
-from quorate.language.types import bags, base, maps, networks, scalars, sequences, sets
+from quorate.language.types import bags, compound, maps, networks, scalars, sequences, sets
 from quorate.language.versions import VersionAllocator
 
 PACKAGE = Path(quorate.__file__).parent
@@ -86,7 +86,7 @@ def test_value_has_the_runtime_methods_and_parameters(runtime):
     declared = methods(runtime.__name__)
     names = {method.name for method in declared} | set(dir(VALUES[runtime]))
     # The methods of `Compound` serve the interpreter, not models.
-    assert public(names) == public(dir(runtime)) - set(dir(base.Compound)) - {"type"}
+    assert public(names) == public(dir(runtime)) - set(dir(compound.Compound)) - {"type"}
     operators = {name for name in vars(runtime) if re.fullmatch(r"__(r?(add|sub|and|x?or)|l[te]|[gs]etitem)__", name)}
     # Type checkers evaluate `{x} - self.votes` with the methods of `set`.
     assert operators - {"__ror__", "__rand__", "__rsub__", "__rxor__"} <= names

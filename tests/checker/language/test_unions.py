@@ -1,7 +1,7 @@
 """Tests for unions of record types in searches, proofs and diagnostics."""
 
 import pytest
-from lint_file import lint
+from lint_file import refusals
 
 from quorate import (
     Bool,
@@ -24,6 +24,7 @@ from quorate import (
     require,
     rerun,
 )
+from quorate.compiler.compile import compile_model
 from quorate.data.errors import DeclarationError, LoadError
 from quorate.data.verdict import Holds, Proved, Violated
 from quorate.execution.rerun_outcome import Still
@@ -229,7 +230,7 @@ class Unasked(Mixed):
 def test_field_with_conflicting_types_requires_isinstance_narrowing():
     assert check(Mixed).states.distinct == 5
     with pytest.raises(LoadError) as refused:
-        check(Unasked)
+        compile_model(Unasked())
     assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q315"]
 
 
@@ -280,7 +281,7 @@ class M(Model):
 def test_union_misuse_is_reported_with_a_hint(statement, code, tmp_path):
     path = tmp_path / "wrong.py"
     path.write_text(MODEL.format(statement=statement))
-    [error] = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
+    [error] = refusals(str(path))
     assert error.code == code
     assert error.hint
 

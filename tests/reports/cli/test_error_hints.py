@@ -84,7 +84,7 @@ def test_wrong_parameter_syntax_suggests_p_option(quorate, words):
 
 def test_a_guessed_import_gets_the_right_name():
     assert cure_of("from quorate import Model, Optional\n") == "did you mean Option?"
-    assert cure_of("from quorate import Model, Tuple\n") == "write Record(field=T, ...)"
+    assert cure_of("from quorate import Model, Struct\n") == "write Record(field=T, ...)"
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,6 @@ def test_a_guessed_import_gets_the_right_name():
     [
         ("x = Map(Guest, Int(0, 1))", "all(self.x[guest] for guest in self.Guest)", "write x = Map("),
         ("x = Set(Guest)", "self.x.isdisjoint(self.Guest)", "write x = Set(Guest, init=set())"),
-        ("x = Set(tuple[Guest, Guest], init=set())", "True", "write Record("),
     ],
 )
 def test_a_hint_names_the_declaration_that_was_meant(declared, use, hint):

@@ -282,7 +282,7 @@ def lead(self, i):
 @action(i=Server)
 def wait(self, i):
     self.term[i] = random.randint(0, 5)
-#                  ^^^^^^
+#                  ^^^^^^^^^^^^^^^^^^^^
 """,
     ),
     Entry(

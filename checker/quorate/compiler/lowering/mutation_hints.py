@@ -14,6 +14,7 @@ from quorate.compiler.lowering.values import lower_value
 from quorate.language.types import BagType, OptionType, SeqType, SetType, Type
 
 DECLARE_VARIABLE_HINT = "declare a state variable in the class body instead"
+UNLESS_SHARED = "if no other name must see the change"
 
 
 def local_mutation_error(
@@ -24,12 +25,12 @@ def local_mutation_error(
         return ctx.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
     if is_argument(ctx, ctx.lower(local)):
         return argument_write_error(ctx, local)
-    hint = "modify the state through self, or assign a new value"
+    hint = f"modify the state through self, or assign a new value {UNLESS_SHARED}"
     if (updated := _value_after_mutation(local, method, node, non_optional(kind))) is not None:
-        hint = f"write {local.id} = {updated}, or modify the state through self"
+        hint = f"write {local.id} = {updated}, {UNLESS_SHARED}"
         if method in ("append", "extend"):
             # A local has one maximum length, so it cannot be assigned a longer version of itself.
-            hint = f"build it with a comprehension, or use a new name: write longer_{local.id} = {updated}"
+            hint = f"use a comprehension or a new name: write longer_{local.id} = {updated}, {UNLESS_SHARED}"
     return ctx.unsupported(local, f"this change to the local {local.id}", hint, "Q503", is_limit=True)
 
 

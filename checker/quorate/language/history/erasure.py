@@ -16,7 +16,7 @@ from typing import Any
 
 from quorate.language.call_graph import function_tree
 from quorate.language.history.effects import EffectAnalysis, StepEffect
-from quorate.language.source.members import method_function
+from quorate.language.members import method_function
 from quorate.language.transform.generated_functions import generated_tree, is_generated, replace_body
 
 FLAG = "_keeps_history"

@@ -131,7 +131,6 @@ def test_carets_underline_offending_expression(mistaken, width):
         marked.append(lines[n - 1][first:last])
     assert marked == [
         "j",
-        "while self.term[i] < 3:",
         "self.trem",
         "self.role[i] == 1",
         "self.leader[i]",

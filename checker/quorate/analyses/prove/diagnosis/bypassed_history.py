@@ -20,10 +20,10 @@ from quorate.data.trace import Trace
 from quorate.execution.state_estimation import find_step_between
 from quorate.language.call_graph import CallGraph, function_tree
 from quorate.language.history.effects import history_variables
+from quorate.language.members import method_function
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span
-from quorate.language.source.members import method_function
 from quorate.language.source.writes import written_variable
 from quorate.language.state import State
 

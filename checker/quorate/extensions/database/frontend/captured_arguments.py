@@ -17,7 +17,7 @@ from quorate.extensions.database.queries import LiveLocal, TableQuery
 from quorate.language.call_graph import CallGraph
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration
-from quorate.language.source.members import method_function
+from quorate.language.members import method_function
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import UNSET
