@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from types import FunctionType
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.check_temporal_formulas import boolean_operator_errors
@@ -13,6 +15,7 @@ from quorate.compiler.redeclared_types import stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
+from quorate.language.call_graph import definition_tree
 from quorate.language.history.effects import reads_history
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.model import Model, user_classes
@@ -130,10 +133,21 @@ def missing_init_warnings(model: Model, skipped: Collection[str] = ()) -> Iterat
             yield Diagnostic("Q905", message, declared.span(), hint, "warning")
 
 
+def _map_comprehension(init: Any, kind: Type) -> str | None:
+    """Return the dict comprehension that a lambda from the keys of a map to its values stands for."""
+    if isinstance(kind, MapType) and kind.key_type.name and isinstance(init, FunctionType):
+        match definition_tree(init):
+            case ast.FunctionDef(args=ast.arguments(args=[ast.arg(key)]), body=[ast.Return(ast.expr() as value)]):
+                return f"{{{key}: {ast.unparse(value)} for {key} in self.{kind.key_type.name}}}"
+    return None
+
+
 def _initial_value_hint(model: Model, name: str) -> str | None:
     kind = model._meta.variables[name]
-    if callable(model._declared[name].init):
-        return f"write init=..., and assign self.{name} in a method under @init"
+    if callable(init := model._declared[name].init):
+        value = _map_comprehension(init, kind)
+        assignment = f"assign self.{name}" if value is None else f"write self.{name} = {value}"
+        return f"write init=..., and {assignment} in a method under @init"
     if isinstance(kind, MapType) and isinstance(model._declared[name].init, dict):
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"

@@ -1,0 +1,75 @@
+"""Warning Q912 reports each copy in the state that would be a shared object in Python."""
+
+import textwrap
+
+import pytest
+from lint_file import lint
+
+MODEL = """\
+from copy import copy, deepcopy
+from dataclasses import dataclass, field, replace
+from typing import Annotated
+from quorate import *
+
+N = Node(2)
+
+@dataclass
+class Peer:
+    is_up: bool = True
+    seen: set[N] = field(default_factory=set)
+
+    def learn(self, n):
+        self.seen.add(n)
+
+@dataclass(frozen=True)
+class Report:
+    seen: set[N]
+
+class M(Model):
+    peers = Map(N, Peer, init=Peer())
+    backup = Option(Peer, init=None)
+    history = Seq(Peer, 2, init=())
+    report = Option(Report, init=None)
+    network = Network(Report)
+
+    def keep(self, peer):
+        self.backup = peer
+
+    @action(a=N, b=N)
+    def gossip(self, a, b):
+        self.peers[a].learn(b)
+
+    @action(a=N, b=N)
+    def step(self, a, b):
+"""
+
+
+@pytest.mark.parametrize(
+    ("body", "is_shared"),
+    [
+        ("self.backup = self.peers[a]", True),
+        ("me = self.peers[a]\nself.history.append(me)", True),
+        ("self.keep(self.peers[a])", True),
+        ("self.backup = replace(self.peers[a], is_up=False)", True),
+        ("self.backup = copy(self.peers[a])", True),
+        ("self.peers[a].seen = self.peers[b].seen", True),
+        ("self.report = Report(self.peers[a].seen)", True),
+        ("self.history = [self.peers[a]]", True),
+        ("new = Peer()\nself.backup = new\nnew.is_up = False", True),
+        ("new = self.backup = Peer()\nnew.learn(a)", True),
+        ("seen = set()\nself.peers[a].seen = seen\nseen.add(b)", True),
+        ("self.backup = deepcopy(self.peers[a])", False),
+        ("self.backup = replace(self.peers[a], seen=set())", False),
+        ("self.peers[a] = replace(self.peers[a], is_up=False)", False),
+        ("self.backup = self.peers[a]\nself.peers[a] = Peer()", False),
+        ("self.peers[a].seen = set(self.peers[b].seen)", False),
+        ("self.peers[a].is_up = self.peers[b].is_up", False),
+        ("self.network.send(Report(self.peers[a].seen))", False),
+        ("new = Peer()\nnew.is_up = False\nself.backup = new", False),
+    ],
+)
+def test_a_stored_copy_gets_a_warning_if_python_would_share_it(tmp_path, body, is_shared):
+    (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n")
+    found = lint(str(tmp_path / "m.py"))
+    assert [item for item in found if item.severity == "error"] == []
+    assert [item.code for item in found if item.code in ("Q910", "Q912")] == ["Q912"] * is_shared

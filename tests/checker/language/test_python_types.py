@@ -1,0 +1,188 @@
+"""Python's own data as state types: each model must behave like its twin in Quorate's records, in every engine."""
+
+import textwrap
+
+import pytest
+
+from quorate import check, prove
+from quorate.data.errors import LoadError
+from quorate.data.verdict import Proved, Violated
+from quorate.language.loading.finder import find_model
+
+HEADER = """\
+from dataclasses import dataclass, field, replace
+from typing import Annotated, Literal, NamedTuple
+from quorate import *
+"""
+CLASSES = """
+servers = Param(3)
+Server = Node(servers)
+
+class Ballot(NamedTuple):
+    number: Annotated[int, Int(0, 2)]
+    is_fast: bool = False
+
+@dataclass(frozen=True)
+class Prepare:
+    dst: Server
+    ballot: Ballot
+
+@dataclass
+class Peer:
+    promised: Ballot = Ballot(0)
+    phase: Literal["idle", "bound"] = "idle"
+
+    @property
+    def is_bound(self):
+        return self.phase == "bound"
+
+    def promise(self, ballot):
+        if ballot > self.promised:
+            self.promised = ballot
+            self.phase = "bound"
+
+class M(Model):
+    servers = servers
+    peers = Map(Server, Peer, init=Peer())
+    waiting = Set(Server, init=set(Server))
+    network = Network(Prepare)
+
+    @action(s=Server, n=Int(0, 1))
+    def prepare(self, s, n):
+        require(s in self.waiting and Prepare(s, Ballot(n + 1)) not in self.network)
+        self.network.send(Prepare(s, Ballot(n + 1)))
+
+    @receive(Prepare)
+    def promise(self, m):
+        self.peers[m.dst].promise(m.ballot)
+        self.waiting.discard(m.dst)
+
+    @invariant
+    def bound_peers_promised(self):
+        return all(p.promised > Ballot(0) for p in self.peers.values() if p.is_bound)
+
+    @invariant
+    def idle_peers_have_not_promised(self):
+        return all(p.promised == Ballot(0) for p in self.peers.values() if not p.is_bound)
+"""
+RECORDS = """
+class M(Model):
+    Server = Node(3)
+    Prepare = Message(dst=Server, number=Int(0, 2))
+    promised = Map(Server, Int(0, 2), init=0)
+    network = Network(Prepare)
+
+    @action(s=Server, n=Int(1, 2))
+    def prepare(self, s, n):
+        require(self.promised[s] == 0 and self.Prepare(s, n) not in self.network)
+        self.network.send(self.Prepare(s, n))
+
+    @receive(Prepare)
+    def promise(self, m):
+        self.promised[m.dst] = max(self.promised[m.dst], m.number)
+"""
+
+
+@pytest.fixture
+def load(tmp_path):
+    def model(text, name="m"):
+        (tmp_path / f"{name}.py").write_text(HEADER + textwrap.dedent(text))
+        return find_model(str(tmp_path / f"{name}.py"))
+
+    return model
+
+
+def test_classes_compile_and_count_like_records(load):
+    result = check(load(CLASSES), audit=True)
+    assert result
+    assert result.python_warnings == ()
+    assert result.levels == check(load(RECORDS, "twin")).levels
+
+
+@pytest.mark.slow
+def test_classes_keep_their_symmetry(load, monkeypatch):
+    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 1)
+    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_PERMUTATIONS", 2)
+    reduced = check(load(CLASSES))
+    assert reduced.symmetry.kept < reduced.states.distinct == check(load(CLASSES), symmetry=False).states.distinct
+
+
+@pytest.mark.slow
+def test_classes_are_proved_for_any_size_unless_they_are_wrong(load):
+    result = prove(load(CLASSES), unbounded=["servers"])
+    assert isinstance(result.verdict, Proved)
+    assert all(item.proof.scope.free for item in result.properties)
+    broken = load(CLASSES.replace("ballot > self", "ballot >= self").replace("n + 1", "n"), "broken")
+    assert isinstance(prove(broken, unbounded=["servers"]).verdict, Violated)
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    ("declaration", "statement", "count"),
+    [
+        ("Map(Tuple(Ring, Ring), Bool(), init=False)", "self.x[n, Ring[0]] = True", 8),
+        ("Set(tuple[Ring, bool], init=set())", "self.x.add((n, True))", 8),
+        ("Seq(Ring, 3, init=list(Ring))", "require(n in self.x); self.x.remove(n)", 8),
+        ("Map(Ring, Int(0, 1), init=dict.fromkeys(Ring, 1))", "self.x[n] = 0", 8),
+        ("Var(Literal['get', 'put'], init='get')", "self.x = op", 2),
+        ("Var(Ring, init=Ring[0])", "_, second, _ = self.Ring; self.x = max(second, n)", 3),
+    ],
+)
+def test_a_declaration_in_python_syntax_compiles(load, declaration, statement, count):
+    model = load(f"""
+        Ring = Node(3, symmetric=False)
+        class M(Model):
+            x = {declaration}
+
+            @action(n=Ring, op=["put", "get"])
+            def step(self, n, op):
+                {statement}
+    """)
+    result = check(model, audit=True)
+    assert result.states.distinct == count
+
+
+def test_a_module_level_type_keeps_its_name_in_a_var(load):
+    model = load("""
+        Server = Node(2)
+        class M(Model):
+            primary = Var(Server, init=...)
+            backups = Set(Server, init=set(Server))
+
+            @init(s=Server)
+            def start(self, s):
+                self.primary = s
+                self.backups.remove(s)
+
+            @step_invariant
+            def is_fixed(old, new):
+                return all(s in new.backups for s in old.backups)
+    """)
+    assert [str(state.primary) for state in model().initial_states()] == ["s1", "s2"]
+
+
+@pytest.mark.parametrize(
+    ("annotation", "hint"),
+    [("int", "write value: Annotated[int, Int(lo, hi)]"), ("list[bool]", "write value: Annotated[list, Seq(")],
+)
+def test_a_missing_bound_shows_the_declaration(load, annotation, hint):
+    with pytest.raises(LoadError) as refusal:
+        load(f"@dataclass\nclass Cell:\n    value: {annotation}\nclass M(Model):\n    x = Option(Cell, init=None)\n")
+    assert refusal.value.diagnostics[0].hint.startswith(hint)
+
+
+def test_a_reference_to_a_replaced_object_is_an_error_with_both_lines(load):
+    model = load("""
+        class M(Model):
+            Peer = Record(term=Int(0, 1))
+            peer = Var(Peer, init=Peer(0))
+
+            @action
+            def step(self):
+                me = self.peer
+                self.peer = self.Peer(0)
+                me.term = 1
+    """)
+    fault = check(model).verdict.trace.fault
+    assert fault.span.text().startswith("me")
+    assert f"line {fault.span.line - 1}" in fault.message

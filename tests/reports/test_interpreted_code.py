@@ -1,0 +1,138 @@
+"""Each command runs a model with code that does not compile, or refuses it with the line to rewrite."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from quorate.data.errors import Exit
+
+LOCK = """\
+from dataclasses import dataclass
+from typing import Annotated
+
+from quorate import Int, Map, Model, Node, Option, Param, action, invariant, require
+
+
+@dataclass
+class Peer:
+    holds: bool = False
+    tries: Annotated[int, Int(0, 2)] = 0
+
+    def enter(self):
+        self.holds = True
+
+
+class Lock(Model):
+    is_fixed = Param(True)
+    Client = Node(2)
+    peers = Map(Client, Peer, init=Peer())
+    owner = Option(Client, init=None)
+
+    @action(c=Client)
+    def acquire(self, c):
+        require(self.owner is None or not self.is_fixed)
+        me = self.peers[c]
+        while me.tries < 2:
+            me.tries += 1
+        me.enter()
+        self.owner = c
+
+    @action(c=Client)
+    def release(self, c):
+        me = self.peers[c]
+        require(me.holds)
+        me.holds = False
+        self.owner = None
+
+    @invariant
+    def is_exclusive(self):
+        return sum(peer.holds for peer in self.peers.values()) <= 1
+"""
+COMPILED = LOCK.replace("while me.tries < 2:", "if me.tries < 2:").replace("tries += 1", "tries = 2")
+NOTE = "acquire runs in CPython because of line 26"
+SUITE = '[[check]]\nmodel = "lock.py"\n'
+
+
+def unwrapped(text):
+    return " ".join(text.split())
+
+
+@pytest.fixture(autouse=True)
+def lock(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("lock.py").write_text(LOCK)
+
+
+@pytest.mark.parametrize(("value", "code"), [("true", Exit.HOLDS), ("false", Exit.SAFETY)])
+def test_check_names_the_line_before_the_search_and_in_the_report(quorate, value, code):
+    run = quorate("check", "lock.py", "-p", f"is_fixed={value}")
+    assert run.code == code
+    assert NOTE in unwrapped(run.err)
+    assert NOTE in unwrapped(run.out)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "words", [["--format", "json"], ["--format", "junit"], ["--format", "github"], ["--quiet"], ["-p", "Client=1,2"]]
+)
+def test_every_report_keeps_the_note(quorate, words):
+    assert NOTE in unwrapped(quorate("check", "lock.py", *words).out)
+
+
+@pytest.mark.slow
+def test_the_html_report_keeps_the_note(quorate):
+    quorate("check", "lock.py", "--report", "report.html")
+    assert NOTE in Path("report.html").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "words", [["prove"], ["simulate"], ["check", "--reduce"], ["check", "--audit"], ["check", "--store", "search"]]
+)
+def test_a_command_that_needs_the_ir_refuses_with_the_line(quorate, words):
+    run = quorate(*words, "lock.py")
+    assert run.code == Exit.LOAD
+    assert "lock.py:26" in run.err
+
+
+@pytest.mark.slow
+def test_show_and_diff_see_the_behavior_of_the_compiled_twin(quorate):
+    Path("compiled.py").write_text(COMPILED)
+    assert quorate("diff", "lock.py", "compiled.py").code == Exit.HOLDS
+    interpreted, compiled = (quorate("show", name, "--format", "json") for name in ("lock.py", "compiled.py"))
+    assert json.loads(interpreted.out)["nodes"] == json.loads(compiled.out)["nodes"]
+    assert NOTE in unwrapped(interpreted.err)
+
+
+@pytest.mark.slow
+def test_mutate_edits_references_and_the_methods_of_a_dataclass(quorate):
+    report = quorate("mutate", "lock.py", "--workers", "1", "--format", "json")
+    mutated = {mutant["line"] for mutant in json.loads(report.out)["mutants"] if "skipped" in mutant["operator"]}
+    assert {LOCK.splitlines()[line - 1].strip() for line in mutated} >= {"self.holds = True", "me.holds = False"}
+
+
+@pytest.mark.slow
+def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
+    Path("quorate.toml").write_text(SUITE)
+    assert quorate("test", "--update").code == Exit.HOLDS
+    # The second run could reuse the results of the first.
+    assert NOTE in unwrapped(quorate("test").out)
+
+    Path("lock.py").write_text(COMPILED)
+    Path("quorate.toml").write_text(f'{SUITE}\n{SUITE}engine = "prove"\n')
+    assert quorate("test", "--update").code == Exit.HOLDS
+    Path("lock.py").write_text(LOCK)
+    run = quorate("test")
+    assert run.code == Exit.INCONCLUSIVE
+    assert "lock.py:26: while does not compile" in unwrapped(run.out)
+
+
+@pytest.mark.slow
+def test_the_trace_of_an_endless_loop_replays(quorate):
+    Path("lock.py").write_text(LOCK.replace("me.tries += 1", "me.holds = False"))
+    assert quorate("check", "lock.py").code == Exit.MODEL_FAULT
+    [trace] = Path("quorate-out").rglob("*.trace.json")
+    # The edit makes the replay import the file again, as a new process would.
+    Path("lock.py").write_text(Path("lock.py").read_text() + "# Edited.\n")
+    assert quorate("show", trace, "--model", "lock.py").code == Exit.MODEL_FAULT
