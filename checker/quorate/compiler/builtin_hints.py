@@ -60,7 +60,7 @@ FUNCTION_HINTS = {
     "round": MATH_HINT,
     "pow": MATH_HINT,
     "isinstance": "use it only on records; compare other values with None or an Enum member",
-    "type": "types are static: compare the value with None or an Enum member",
+    "type": "test a record with isinstance, and compare any other value with None or an Enum member",
     "getattr": REFLECTION_HINT,
     "setattr": REFLECTION_HINT,
     "hasattr": REFLECTION_HINT,

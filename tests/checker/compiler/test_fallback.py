@@ -70,7 +70,7 @@ def model(tmp_path):
         "self.network.send(self.Ping(n))\nself.network = set()\nwhile self.x < 2:\n    self.x += 1",
         "self.x = 2 if type(self.Ping(n)) is self.Ping else 3",
         "def best(key=None):\n    return max([2], key=key) if key else 3\nself.x = best(key=lambda k: k)",
-        "def visit(flags):\n    self.busy[n] = True\n    self.x = 2 if flags[n] else 3\n    flags[n] = False\nvisit(self.busy)",
+        "def see(all):\n    self.busy[n] = True\n    self.x = 3 - all[n]\n    all[n] = False\nsee(self.busy)",
         "pick = max if self.x else min\nself.x = pick(2, 2)",
         "require(self.x == 0)\nself.flags[n] = False\nself.x = 2",
         "try:\n    self.x = [][0]\nexcept IndexError:\n    self.x = 2",

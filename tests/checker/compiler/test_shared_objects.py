@@ -55,13 +55,17 @@ class M(Model):
         ("self.peers[a].seen = self.peers[b].seen", True),
         ("self.report = Report(self.peers[a].seen)", True),
         ("self.history = [self.peers[a]]", True),
-        ("new = Peer()\nself.backup = new\nnew.is_up = False", True),
-        ("new = self.backup = Peer()\nnew.learn(a)", True),
+        ("self.backup = min(self.peers.values(), key=lambda peer: len(peer.seen))", True),
+        ("self.peers[a] = Peer()\nself.backup = self.peers[a]", True),
+        ("new = Peer()\nself.peers[a] = new\nself.backup = new", True),
         ("seen = set()\nself.peers[a].seen = seen\nseen.add(b)", True),
         ("self.backup = deepcopy(self.peers[a])", False),
         ("self.backup = replace(self.peers[a], seen=set())", False),
         ("self.peers[a] = replace(self.peers[a], is_up=False)", False),
         ("self.backup = self.peers[a]\nself.peers[a] = Peer()", False),
+        ("self.keep(self.peers[a])\nself.peers[a] = Peer()", False),
+        ("new = Peer()\nif a == b:\n    self.peers[a] = new\nelse:\n    self.backup = new", False),
+        ("seen = set()\nif a == b:\n    self.peers[a].seen = seen\nelse:\n    seen.add(b)", False),
         ("self.peers[a].seen = set(self.peers[b].seen)", False),
         ("self.peers[a].is_up = self.peers[b].is_up", False),
         ("self.network.send(Report(self.peers[a].seen))", False),
@@ -73,3 +77,18 @@ def test_a_stored_copy_gets_a_warning_if_python_would_share_it(tmp_path, body, i
     found = lint(str(tmp_path / "m.py"))
     assert [item for item in found if item.severity == "error"] == []
     assert [item.code for item in found if item.code in ("Q910", "Q912")] == ["Q912"] * is_shared
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "old = replace(self.peers[a])\nself.peers[a].learn(b)\nrequire(b in old.seen)",
+        "new = Peer()\nself.backup = new\nself.backup.is_up = False\nrequire(new.is_up)",
+        "seen = self.peers[a].seen\nmore = {b}\nself.peers[a].seen |= more\nrequire(b in seen)",
+        "before = self.peers\nself.peers[a].is_up = False\nrequire(before != self.peers)",
+        "for peer in self.history:\n    self.history.remove(peer)",
+    ],
+)
+def test_a_local_that_python_would_keep_current_gets_a_warning(tmp_path, body):
+    (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n")
+    assert [item.code for item in lint(str(tmp_path / "m.py"))].count("Q910") == 1

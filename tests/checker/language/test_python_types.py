@@ -186,3 +186,73 @@ def test_a_reference_to_a_replaced_object_is_an_error_with_both_lines(load):
     fault = check(model).verdict.trace.fault
     assert fault.span.text().startswith("me")
     assert f"line {fault.span.line - 1}" in fault.message
+
+
+JOBS = """
+@dataclass
+class Job:
+    tries: Annotated[int, Int(0, 3)] = 0
+
+class M(Model):
+    current = Option(Job, init=Job())
+    spare = Option(Job, init=None)
+    queue = Seq(Job, 4, init=[Job(), Job()])
+    is_done = Bool(init=False)
+
+    @action
+    def step(self):
+        require(not self.is_done)
+        self.is_done = True
+"""
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    "body",
+    [
+        "job = self.spare\nif job is None:\n    job = Job()\n    self.spare = job\njob.tries = 1\nseen = self.spare",
+        "job = Job()\nself.queue.insert(-1, job)\njob.tries = 1\nseen = self.queue[1]",
+        "seen = self.current\nself.queue.append(seen)\nself.current = None\nself.queue[-1].tries = 1",
+        "seen = self.queue.pop()\nself.spare = seen\nself.spare.tries = 1",
+        "seen = self.queue[1]\nself.queue = [job for job in self.queue[1:]]\nself.queue[0].tries = 1",
+        "seen = self.queue[0]\nself.queue[0], self.queue[1] = self.queue[1], self.queue[0]\nself.queue[1].tries = 1",
+    ],
+)
+def test_a_name_follows_a_dataclass_that_is_stored_or_moved(load, body):
+    result = check(load(JOBS + textwrap.indent(f"{body}\nassert seen.tries == 1\n", " " * 8)))
+    assert result
+    assert [warning.code for warning in result.python_warnings] == ["Q911"]
+
+
+def test_a_loop_that_writes_through_the_elements_of_a_sequence_compiles(load):
+    body = "for job in self.queue:\n    job.tries += 1\nassert self.queue[1].tries == 1\n"
+    assert check(load(JOBS + textwrap.indent(body, " " * 8)), audit=True)
+
+
+def test_code_outside_an_initial_value_cannot_see_a_default_over_a_type(load):
+    """The set would seem to have one element, and a majority of it would be proved to be one vote."""
+    text = """
+        Server = Node(3)
+        @dataclass
+        class View:
+            alive: set[Server] = field(default_factory=lambda: set(Server))
+        class M(Model):
+            views = Map(Server, View, init=View())
+    """
+    [start] = load(text)().initial_states()
+    assert [len(view.alive) for view in start.views.values()] == [3, 3, 3]
+    for number, use in enumerate(["QUORUM = len(View().alive)", "Size = Int(0, 3, init=len(View().alive))"]):
+        with pytest.raises(LoadError, match="cannot be iterated"):
+            load(f"{text}    {use}\n", f"leak{number}")
+
+
+def test_a_default_with_a_state_of_its_own_is_refused(load):
+    with pytest.raises(LoadError, match="differs from call to call"):
+        load("""
+            IDS = iter(range(9))
+            @dataclass
+            class Job:
+                number: Annotated[int, Int(0, 9)] = field(default_factory=lambda: next(IDS))
+            class M(Model):
+                job = Option(Job, init=None)
+        """)

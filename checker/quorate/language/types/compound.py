@@ -8,7 +8,7 @@ The state holds immutable values. Reading `self.log[i]` returns a snapshot that 
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Self
 
 from quorate.language.types.base import UNSET, ModelFault, Type
@@ -103,6 +103,7 @@ class Compound:
         place.write(place.read()._with_component(key, new))
         if is_replaced:
             place.log_move(before, (key,))
+            note_store(place, (key,), new)
         self._refresh_holders()
 
     def _rearrange(self, items: Any, positions: Mapping[int, int]) -> None:
@@ -119,6 +120,30 @@ class Compound:
         while value is not None and value._place is not None:
             value._refresh(value._place.follow())
             value = value._place.holder
+
+
+def note_store(place: StatePath, keys: tuple[Any, ...], value: Any) -> None:
+    """Record where a write has put the mutable dataclasses in `value`, so that their names can follow them."""
+    if isinstance(value, Sequence) and not hasattr(value, "_fields"):
+        if any(map(_is_mutable_object, getattr(value, "_items", value))):
+            for index, item in enumerate(value):
+                note_store(place, (*keys, index), item)
+        return
+    if not _is_mutable_object(value) or place.types is None:
+        return
+    target = StatePath(place.state, place.types, place.variable, (*place.keys, *keys))
+    if not isinstance(value, Compound):
+        place.state.stores += ((value, target),)
+    elif value._place is not None and value._place.types is None:
+        # The object had left the state, as by `pop`, so this is now its only location.
+        object.__setattr__(value, "_place", target)
+    elif value._place is not None:
+        place.state.stores += ((value._place.follow(), target),)
+
+
+def _is_mutable_object(value: Any) -> bool:
+    parameters = getattr(value.__class__, "__dataclass_params__", None)
+    return parameters is not None and not parameters.frozen
 
 
 def replaces_object(place: StatePath, new: Any) -> bool:

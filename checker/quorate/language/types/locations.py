@@ -28,6 +28,10 @@ class WorkingState(dict[str, Any]):
     """The values of the variables during a step, and the moves that the step has made."""
 
     moves: tuple[Move, ...] = ()
+    stores: tuple[tuple[Any, StatePath], ...] = ()
+    """Each mutable dataclass that the step has stored, as its earlier location or as a new object, and its new one."""
+    origin: WorkingState | None = None
+    """If this holds the values before a move, the working state that made the move."""
 
 
 class StatePath:
@@ -64,7 +68,22 @@ class StatePath:
         return path
 
     def follow(self) -> StatePath:
-        """Return the present location of the object that was here."""
+        """Return the present location of the object that was here. It may have been stored elsewhere since."""
+        present = self._after_moves()
+        if present.state.origin is not None:
+            for source, target in present.state.origin.stores:
+                left = source._after_moves() if isinstance(source, StatePath) else None
+                if left is not None and left.removal is present.removal and left._contains(present):
+                    moved = StatePath(target.state, target.types, target.variable)
+                    moved.keys = (*target.keys, *present.keys[len(left.keys) :])
+                    moved.age = target.age
+                    return moved.follow()
+        return present
+
+    def _contains(self, other: StatePath) -> bool:
+        return (self.variable, self.keys) == (other.variable, other.keys[: len(self.keys)])
+
+    def _after_moves(self) -> StatePath:
         path = (self.variable, *self.keys)
         state = self.state
         removal = self.removal
@@ -72,6 +91,7 @@ class StatePath:
             moved = _path_after(path, move)
             if moved is None:
                 state = WorkingState({self.variable: move.before})
+                state.origin = self.state
                 removal = move
                 break
             path = moved
