@@ -256,3 +256,31 @@ def test_a_default_with_a_state_of_its_own_is_refused(load):
             class M(Model):
                 job = Option(Job, init=None)
         """)
+
+
+@pytest.mark.parametrize("test", ["is_fixed", "not is_fixed", "size == 2", "size + 1 != 2", "size in (1, 2)"])
+def test_a_class_body_cannot_test_a_parameter(load, test):
+    with pytest.raises(LoadError, match="cannot be tested there"):
+        load(f"""
+            class M(Model):
+                is_fixed, size = Param(False), Param(2)
+                x = Int(0, 3 if {test} else 2, init=0)
+        """)
+
+
+@pytest.mark.parametrize("body", ["self.x = SECOND", "require((lambda: self.x == SECOND)())"])
+def test_a_method_cannot_use_a_node_that_was_named_outside(load, body):
+    with pytest.raises(LoadError, match=r"write Ring\[1\] inside the method"):
+        check(
+            load(f"""
+                Ring = Node(2, symmetric=False)
+                SECOND = Ring[1]
+                class M(Model):
+                    x = Var(Ring, init=SECOND)
+                    seen = Set(Ring, init=set())
+
+                    @action
+                    def step(self):
+                        {body}
+            """)
+        )

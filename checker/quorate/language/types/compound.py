@@ -116,7 +116,7 @@ class Compound:
 
     def _refresh_holders(self) -> None:
         """Show a write to this value, and to the values that it was reached through."""
-        value = self
+        value: Compound | None = self
         while value is not None and value._place is not None:
             value._refresh(value._place.follow())
             value = value._place.holder
