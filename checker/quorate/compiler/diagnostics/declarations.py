@@ -149,7 +149,8 @@ class Counter(Model):
         "Q012",
         "invalid parameter",
         "The default must be an int, a bool or an Enum member; minimum and maximum must be integers. "
-        "An `Assume` takes one of `greater_than` and `at_least`, and compares integer parameters.",
+        "An `Assume` takes one of `greater_than` and `at_least`, and compares integer parameters. "
+        "A class body can compute with a parameter, but cannot test it.",
         """\
 class Counter(Model):
     mode = Param("fast")
