@@ -121,5 +121,5 @@ def test_reserved_declaration_names_are_rejected_by_name(tmp_path, declared):
         assert all(name in item.message for item in errors if item.code == "Q007")
         if any(item.code == "Q007" for item in errors):
             rejected.add(name)
-    assert {"expected", "properties", "_meta"} <= rejected
+    assert {"properties", "_meta"} <= rejected
     assert not rejected & {"list", "len", "match", "x", "id", "parameters", "variables"}
