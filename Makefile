@@ -117,6 +117,7 @@ test-browser: $(DEV) playground
 	@node tests/conformance/browser.mjs $(PYODIDE) \
 		$(FOR_IT):$$($(BIN)/python -c 'import sysconfig; print(sysconfig.get_path("purelib"))') --quiet \
 		$(addprefix tests/conformance/test_,operators.py orbits.py programs.py wide_elements.py) \
+		"tests/conformance/test_interpreted_parts.py::test_interpreted_parts_give_the_native_result[half-paxos]" \
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
 	@$(PYTEST) -m full tests/reports/extensions/playground/test_playground.py
 

@@ -65,6 +65,39 @@ TAUTOLOGY = """
     def has_a_phase(self):
         return all(self.phase[c] == Phase.IDLE or self.phase[c] == Phase.BUSY for c in self.Client)
 """
+CLASSES = """
+from dataclasses import dataclass, field
+from typing import Literal
+from quorate import Map, Model, Node, action, invariant, require
+
+Client = Node(2)
+
+@dataclass
+class Peer:
+    phase: Literal["idle", "busy"] = "idle"
+    waits_for: set[Client] = field(default_factory=lambda: set(Client))
+
+    def enter(self):
+        self.phase = "busy"
+
+class Mutex(Model):
+    peers = Map(Client, Peer, init=Peer())
+
+    @action(c=Client)
+    def enter(self, c):
+        require(all(peer.phase == "idle" for peer in self.peers.values()))
+        me = self.peers[c]
+        me.enter()
+        me.waits_for.clear()
+
+    @invariant
+    def exclusive(self):
+        return all(a == b or self.peers[a].phase == "idle" or self.peers[b].phase == "idle"
+                   for a in Client for b in Client)
+"""
+INTERPRETED = CLASSES.replace(
+    "me.waits_for.clear()", "while me.waits_for: me.waits_for.remove(next(iter(me.waits_for)))"
+)
 
 
 @pytest.fixture
@@ -117,6 +150,19 @@ def test_command_output_is_same_under_fork_and_spawn(text, command, expected, bo
 
     forked, spawned = both(report)
     assert spawned == forked
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "command", "expected"),
+    [
+        (CLASSES, "prove mutex.py --workers 1", '"proved"'),
+        (INTERPRETED, "mutate mutex.py --at-most 3 --workers 1", '"killed"'),
+    ],
+    ids=["prove", "mutate"],
+)
+def test_classes_and_interpreted_code_reach_a_spawned_child(text, command, expected, both, quorate):
+    test_command_output_is_same_under_fork_and_spawn(text, command, expected, both, quorate)
 
 
 @pytest.mark.slow

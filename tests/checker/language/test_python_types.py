@@ -1,5 +1,6 @@
 """Python's own data as state types: each model must behave like its twin in Quorate's records, in every engine."""
 
+import re
 import textwrap
 
 import pytest
@@ -284,3 +285,19 @@ def test_a_method_cannot_use_a_node_that_was_named_outside(load, body):
                         {body}
             """)
         )
+
+
+def test_the_maximum_of_plain_records_gets_a_key_that_compiles(load):
+    text = """
+        class M(Model):
+            Rumor = Record(round=Int(0, 1), health=Int(0, 2))
+            known = Var(Rumor, init=Rumor(0, 0))
+
+            @action(rumor=Rumor)
+            def hear(self, rumor):
+                self.known = max(self.known, rumor)
+    """
+    key = "key=lambda r: (r.round, r.health)"
+    with pytest.raises(LoadError, match=re.escape(key)):
+        check(load(text))
+    assert check(load(text.replace("rumor)\n", f"rumor, {key})\n"), "keyed"), audit=True).states.distinct == 6

@@ -86,6 +86,9 @@ def hint_for_arithmetic(kind: Type) -> str | None:
             return "declare the nodes with symmetric=False to give them an order and .index"
         case NodeType():
             return "write .index for the number of a node"
+        case RecordType(is_comparable=False):
+            fields = ", ".join(f"r.{name}" for name in kind.fields)
+            return f"only a @dataclass(order=True) has an order; min, max and sorted also take key=lambda r: ({fields})"
         case SeqType():
             return "write .append(x) to add one element, and + between two sequences"
         case SetType():
