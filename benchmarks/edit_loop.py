@@ -30,6 +30,12 @@ HARMLESS: dict[str, Edit] = {
         "self.voted_for[j] == candidate or self.voted_for[j] is None",
     ),
 }
+CHANGES = {
+    "change: no vote while a leader is known": "vote_refused_if_leader_known",
+    "change: heartbeats carry the commit index": "heartbeat_with_commit",
+}
+"""Correct edits that change behavior, as patches. The second also changes a message type, and so the state."""
+PATCHES = Path(__file__).parents[1] / "tests/models/raft_changes"
 BUGS: list[Edit] = [
     ("m.vote_granted and self.is_current(m, Role.CANDIDATE)", "m.vote_granted and self.role[m.dst] == Role.CANDIDATE"),
     ("self.role[j] == Role.LEADER or self.hears_leader[j]", "self.hears_leader[j]"),
@@ -61,9 +67,10 @@ class Project:
         with self.output.open("w") as output:
             return subprocess.Popen([QUORATE, *TEST], cwd=self.folder, env=variables, stdout=output, process_group=0)
 
-    def seconds_to_verify(self) -> float:
+    def seconds_to_verify(self, *, changes_behavior: bool = False) -> float:
         _, status, usage = os.wait4(self.start().pid, 0)
-        if os.waitstatus_to_exitcode(status) != Exit.HOLDS:
+        # A verified change differs from the baseline.
+        if os.waitstatus_to_exitcode(status) != (Exit.VACUOUS if changes_behavior else Exit.HOLDS):
             sys.exit(self.output.read_text())
         return usage.ru_utime + usage.ru_stime
 
@@ -91,6 +98,13 @@ class Project:
         yield
         protocol.write_text(original)
 
+    @contextmanager
+    def patched(self, name: str) -> Iterator[None]:
+        apply = ["git", "apply", "-C1", str(PATCHES / f"{name}.patch")]
+        subprocess.run(apply, cwd=self.folder, check=True)
+        yield
+        subprocess.run([*apply, "--reverse"], cwd=self.folder, check=True)
+
 
 def measure(project: Project) -> Iterator[tuple[str, float]]:
     """Yield each situation with its CPU seconds, starting with the empty cache."""
@@ -98,6 +112,9 @@ def measure(project: Project) -> Iterator[tuple[str, float]]:
     for situation, edit in HARMLESS.items():
         with project.edited(*edit):
             yield situation, project.seconds_to_verify()
+    for situation, patch in CHANGES.items():
+        with project.patched(patch):
+            yield situation, project.seconds_to_verify(changes_behavior=True)
     seconds = [project.seconds_to_counterexample(bug) for bug in BUGS]
     yield f"first counterexample, median of {len(BUGS)} safety bugs", statistics.median(seconds)
     yield "first counterexample, slowest of them", max(seconds)

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate.host.cache_eviction import mark_used, note_write
 from quorate.host.digest import digest
 from quorate.host.question import question_digest
 
@@ -37,7 +38,10 @@ class CacheEntry:
         except OSError:
             return None
         content = stored[_CHECKSUM_LENGTH:]
-        return content if stored[:_CHECKSUM_LENGTH] == _checksum(self.path, content) else None
+        if stored[:_CHECKSUM_LENGTH] != _checksum(self.path, content):
+            return None
+        mark_used(self.path)
+        return content
 
     def write(self, content: bytes) -> None:
         """Store an answer atomically, creating the folder if necessary."""
@@ -51,6 +55,8 @@ class CacheEntry:
         except OSError:
             with suppress(OSError):
                 temporary.unlink(missing_ok=True)
+        else:
+            note_write(self.path.parent, len(content))
 
     def read_json(self) -> Any:
         """Return the data that `write_json` stored, or None on a miss."""

@@ -28,23 +28,30 @@ def run_jobs(
     workers: int,
     interrupted: Callable[[], bool],
     on_progress: Callable[[Job, Any], None],
+    is_cancelled: Callable[[Job], bool] = lambda _: False,
 ) -> Generator[tuple[Job, Result | WorkerDied | None], None, None]:
     """Run `work(job, interrupted, report_progress)` for each job, and yield (job, result) in completion order.
 
-    After an interruption, running jobs are signaled to stop, and unstarted jobs are yielded with None. A worker that
-    dies is replaced. Re-raise errors from `work` as `start_child` describes.
+    A job is stopped after an interruption, or once it `is_cancelled`: it is signaled if it is running, and otherwise
+    yielded with None. A worker that dies is replaced. Re-raise errors from `work` as `start_child` describes.
     """
-    waiting, running, is_stopping = deque(jobs), dict[Connection, Job](), False
+    waiting = deque(jobs)
+    running: dict[Connection, Job] = {}
+    # The signal to stop a job also ends its worker.
+    signaled: set[Connection] = set()
+    is_stopping = False
     with ExitStack() as stack:
         idle = [_start_worker(work, stack) for _ in range(min(workers, len(jobs)))]
         while waiting or running:
-            if not is_stopping and interrupted():
-                is_stopping = True
-                for pipe in running:
+            is_stopping = is_stopping or interrupted()
+            for pipe, job in running.items():
+                if pipe not in signaled and (is_stopping or is_cancelled(job)):
+                    signaled.add(pipe)
                     _send(pipe, None)
-                while waiting:
+            while waiting and (is_stopping or len(running) < workers):
+                if is_stopping or is_cancelled(waiting[0]):
                     yield waiting.popleft(), None
-            while waiting and len(running) < workers:
+                    continue
                 pipe = idle.pop() if idle else _start_worker(work, stack)
                 running[pipe] = waiting.popleft()
                 _send(pipe, running[pipe])
@@ -52,7 +59,7 @@ def run_jobs(
             for pipe in [pipe for pipe in running if pipe in ready]:
                 is_result, value = _receive(pipe)
                 if is_result:
-                    if not isinstance(value, WorkerDied):
+                    if not isinstance(value, WorkerDied) and pipe not in signaled:
                         idle.append(pipe)
                     yield running.pop(pipe), value
                 else:
