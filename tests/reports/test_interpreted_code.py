@@ -129,6 +129,17 @@ def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
 
 
 @pytest.mark.slow
+def test_a_suite_warns_of_a_shared_object_although_it_reuses_the_search(quorate):
+    shared = COMPILED.replace("    owner = ", "    last = Option(Peer, init=None)\n    owner = ", 1).replace(
+        "self.owner = c", "self.owner = c\n        self.last = self.peers[c]"
+    )
+    Path("quorate.toml").write_text(SUITE)
+    Path("lock.py").write_text(shared)
+    for _ in range(2):
+        assert "stores a copy of self.peers[c]" in unwrapped(quorate("test", "--update").out)
+
+
+@pytest.mark.slow
 def test_the_trace_of_an_endless_loop_replays(quorate):
     Path("lock.py").write_text(LOCK.replace("me.tries += 1", "me.holds = False"))
     assert quorate("check", "lock.py").code == Exit.MODEL_FAULT

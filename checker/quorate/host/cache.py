@@ -56,7 +56,7 @@ class CacheEntry:
             with suppress(OSError):
                 temporary.unlink(missing_ok=True)
         else:
-            note_write(self.path.parent, len(content))
+            note_write(self.path.parent, _CHECKSUM_LENGTH + len(content))
 
     def read_json(self) -> Any:
         """Return the data that `write_json` stored, or None on a miss."""

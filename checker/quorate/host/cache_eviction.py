@@ -26,7 +26,7 @@ SCAN_SHARE = 0.05
 STAMP = "last-eviction"
 """The file whose modification time is that of the last scan."""
 # The folder may be one of the user's, so nothing but entries and their temporary files is ever removed.
-_OWN_NAME = re.compile(rf"[0-9a-f]{{{len(digest(b''))}}}\.[\w-]+|[0-9a-f]{{16}}\.\d+\.\d+\.part")
+_OWN_NAME = re.compile(rf"[0-9a-f]{{{len(digest(b''))}}}\.[\w.-]+|[0-9a-f]{{16}}\.\d+\.\d+\.part")
 
 _bytes_since_scan: Counter[Path] = Counter()
 

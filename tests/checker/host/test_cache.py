@@ -72,7 +72,7 @@ def test_damaged_source_entry_is_a_miss(digest, tmp_path, damage):
     """Regression: an entry that was not UTF-8 crashed every check."""
     (tmp_path / "search/a.py").write_text("1")
     before = digest()
-    [entry] = (tmp_path / "cache/quorate").iterdir()
+    [entry] = (tmp_path / "cache/quorate").glob("*.source")
     entry.write_bytes(damage)
     assert digest() == before
     assert entry.read_bytes() != damage

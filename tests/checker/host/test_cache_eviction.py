@@ -34,7 +34,7 @@ def test_the_least_recently_used_entries_make_room(tmp_path, room_for):
 
 
 def test_idle_entries_expire_but_other_files_stay(tmp_path):
-    idle, recent, new = (cache_entry(tmp_path, "answer", number) for number in range(3))
+    idle, recent, new = (cache_entry(tmp_path, "quick.object", number) for number in range(3))
     idle.write(b"idle")
     recent.write(b"recent")
     abandoned = tmp_path / f"{idle.path.stem[:16]}.1.2.part"

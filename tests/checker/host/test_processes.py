@@ -95,6 +95,19 @@ def test_an_interrupted_pool_stops_the_running_job_and_starts_no_other():
     assert reports == [("first", "begun")]
 
 
+def test_a_cancelled_job_stops_and_the_others_go_on():
+    def work(job, interrupted, report):
+        report("begun")
+        while job == "endless" and not interrupted():
+            pass
+        return "stopped" if interrupted() else "done"
+
+    begun = []
+    jobs = ["endless", "unwanted", "last"]
+    results = run_jobs(work, jobs, 1, bool, lambda job, _: begun.append(job), lambda job: begun and job != "last")
+    assert dict(results) == {"endless": "stopped", "unwanted": None, "last": "done"}
+
+
 def test_a_pool_replaces_a_worker_that_died():
     def work(job, *_):
         return os._exit(1) if job == "fatal" else "done"

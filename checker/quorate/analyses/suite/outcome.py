@@ -104,7 +104,7 @@ class CheckOutcome:
     is_skipped: bool = False
     """True for a proof whose model is already known to be unsafe, and for the checks that `fail_fast` omits."""
     is_reused: bool = False
-    """True if the outcome is that of an earlier run. Its `result` then has no witnesses, coverage or warnings."""
+    """True if the outcome is that of an earlier run. Its `result` then has no witnesses or coverage."""
     check_to_add: str | None = None
     """The `[[check]]` table of this search, if it found a bug at parameter values that the suite lacks."""
 
