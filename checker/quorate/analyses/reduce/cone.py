@@ -10,7 +10,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from quorate.analyses.reduce.supported import IDENTITY_OPERATORS
 from quorate.compiler import ir
@@ -31,6 +31,19 @@ Place: TypeAlias = tuple[int, int | None]
 """The index of a variable, with the index of one message type if the variable is a set or bag of messages."""
 FieldKey: TypeAlias = tuple[str | None, str]
 """The names of a record type and of a field. Records of one name convert into each other, so they share keys."""
+
+
+class _KnownSlice(NamedTuple):
+    """The remaining code of an action, and the cone after slicing it. Holding the `action` keeps its ID unique."""
+
+    action: ir.ActionIR
+    sliced: ir.ActionIR | None
+    places: frozenset[Place]
+    fields: frozenset[FieldKey]
+
+
+KnownSlices: TypeAlias = dict[tuple[int, frozenset[Place], frozenset[FieldKey]], _KnownSlice]
+"""Slices by the ID of their action and by the cone before them."""
 
 
 class UnknownTargetError(Exception):
@@ -55,8 +68,10 @@ class Cone:
     the full system. The system must pass `can_slice`.
     """
 
-    def __init__(self, system: ir.System) -> None:
+    def __init__(self, system: ir.System, known_slices: KnownSlices | None = None) -> None:
+        """`known_slices` is shared by the cones of one model's properties, whose fixpoints soon take the same path."""
         self.system = system
+        known_slices = {} if known_slices is None else known_slices
         self.places: set[Place] = set()
         self.fields: set[FieldKey] = set()
         self._kept_asserts: set[int] = set()
@@ -65,7 +80,8 @@ class Cone:
         while size != (size := self._size):
             self.properties = tuple(map(self._slice_property, system.properties))
             self.constraints = tuple(map(self._slice_property, system.constraints))
-            self.actions = tuple(filter(None, map(self._slice_action, system.actions)))
+            slices = [self._recall_slice(action, known_slices) for action in system.actions]
+            self.actions = tuple(filter(None, slices))
             for index, _ in self.places:
                 self._need_keys(system.variables[index][1])
 
@@ -96,6 +112,17 @@ class Cone:
         while count != (count := len(self._slots)):
             condition = self._slice_value(prop.condition)
         return replace(prop, condition=condition)
+
+    def _recall_slice(self, action: ir.ActionIR, known_slices: KnownSlices) -> ir.ActionIR | None:
+        """Do what `_slice_action` does, which depends only on the action and the present cone."""
+        key = id(action), frozenset(self.places), frozenset(self.fields)
+        if key not in known_slices:
+            sliced = self._slice_action(action)
+            known_slices[key] = _KnownSlice(action, sliced, frozenset(self.places), frozenset(self.fields))
+        known = known_slices[key]
+        self.places |= known.places
+        self.fields |= known.fields
+        return known.sliced
 
     def _slice_action(self, action: ir.ActionIR) -> ir.ActionIR | None:
         if not self._consumes_from_cone(action) and not any(map(self._has_effect, walk_ir(action))):
@@ -169,7 +196,7 @@ class Cone:
     def _slice_value(self, node: Any) -> Any:
         if node is None or isinstance(node, int | str | ir.Const):
             return node
-        if hasattr(node, "type"):
+        if hasattr(node, "type") and not node.type.is_scalar:
             self._need_keys(node.type)
         match node:
             case ir.Elements(_, ir.Variable(_, index), option):

@@ -6,6 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from quorate.analyses.reduce.cone import KnownSlices
 from quorate.analyses.reduce.slicing import ModelSlice, slice_system
 from quorate.codegen.packing.layout import occupied_bits
 from quorate.compiler import ir
@@ -32,7 +33,8 @@ def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[Con
     Invariants share a group if their cones are equal. A reachability property, or a property that reads no variable,
     joins the first group whose cone contains its own.
     """
-    slices = {prop: slice_system(build.system((prop,))) for prop in properties}
+    known: KnownSlices = {}
+    slices = {prop: slice_system(build.system((prop,)), known) for prop in properties}
     constant = [prop for prop, sliced in slices.items() if sliced is not None and not sliced.variables]
     guests = [prop for prop in properties if prop.kind == "reachable" and prop not in constant] + constant
     groups: list[ConeGroup] = []
@@ -48,7 +50,7 @@ def group_by_cone(build: ModelBuild, properties: Sequence[Property]) -> list[Con
             groups.sort(key=lambda group: _state_bits(group.slice))
     members = [tuple(prop for prop in properties if prop in group.properties) for group in groups]
     return [
-        ConeGroup(props, group.slice and slice_system(build.system(props)))
+        ConeGroup(props, group.slice and slice_system(build.system(props), known))
         for group, props in zip(groups, members, strict=True)
     ] or [ConeGroup((), None)]
 

@@ -35,7 +35,9 @@ SHARE = 0.15
 FREE_SECONDS = 0.2
 """The time that the analysis starts with."""
 ADVANCE_SHARE = 0.1
-"""The time that the analysis may borrow per second that the search is forecast to need."""
+"""The time that the analysis may borrow per second that the search is forecast to need, up to its time so far."""
+LONG_FORECAST_SECONDS = 300.0
+"""The forecast that earns the whole advance at once. Early forecasts of short searches can be 50 times too long."""
 MAX_ADVANCE_SECONDS = 5.0
 """The limit on that advance, which is lost if a violation ends the search early. It doubles once a rule is proved.
 
@@ -106,7 +108,9 @@ class SweepSchedule:
 
     def _offer_turn(self, search: BreadthFirstSearch, forecast: float) -> None:
         max_advance = MAX_ADVANCE_SECONDS * (2 if self._rule_count else 1)
-        allowance = FREE_SECONDS + SHARE * self._search_seconds + min(max_advance, ADVANCE_SHARE * forecast)
+        is_long = forecast >= LONG_FORECAST_SECONDS
+        advance = max_advance if is_long else min(ADVANCE_SHARE * forecast, self._search_seconds)
+        allowance = FREE_SECONDS + SHARE * self._search_seconds + min(max_advance, advance)
         credit = allowance - self._spent
         if credit >= self._next_turn and not (self.analysis and self.analysis.is_finished):
             self._take_turn(search, credit)

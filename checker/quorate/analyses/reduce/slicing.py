@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from quorate.analyses.reduce.cone import Cone, FieldKey, UnknownTargetError, message_types, record_types
+from quorate.analyses.reduce.cone import Cone, FieldKey, KnownSlices, UnknownTargetError, message_types, record_types
 from quorate.analyses.reduce.supported import can_slice
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import map_children
@@ -31,12 +31,12 @@ REMOVED_STEP = "(a step outside the cone)"
 """The name of the empty action that represents all removed actions, whose steps must satisfy step invariants too."""
 
 
-def slice_system(system: ir.System) -> ModelSlice | None:
+def slice_system(system: ir.System, known_slices: KnownSlices | None = None) -> ModelSlice | None:
     """Return the slice for a system's properties, or None if it removes no state or the system cannot be sliced."""
     if not can_slice(system):
         return None
     try:
-        sliced = ModelSlice(Cone(system))
+        sliced = ModelSlice(Cone(system, known_slices))
     except (UnknownTargetError, RecursionError):
         return None
     return sliced if sliced.removed else None

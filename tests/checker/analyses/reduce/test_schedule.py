@@ -69,6 +69,16 @@ def test_a_fruitless_analysis_costs_a_fraction_of_the_search(bits, monkeypatch):
     assert simulation.analysis_seconds <= 0.3 * simulation.search_seconds + 1
 
 
+@pytest.mark.parametrize("bits", [24, 26, 27])
+def test_a_search_that_a_bound_ends_early_pays_little_for_its_forecast(bits, monkeypatch):
+    """The first levels grow like those of a search that is about fifty times as long."""
+    levels = hypercube(bits)
+    reached = next(depth for depth in range(bits) if sum(levels[:depth]) > 2**bits / 200)
+    simulation = Simulation(monkeypatch)
+    simulation.run([*levels[:reached], *reversed(levels[:reached])])
+    assert simulation.analysis_seconds <= 0.3 * simulation.search_seconds + 1
+
+
 @pytest.mark.parametrize("depth", range(4, 12))
 def test_an_early_violation_loses_at_most_the_advance(depth, monkeypatch):
     simulation = Simulation(monkeypatch)
