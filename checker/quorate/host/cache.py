@@ -33,14 +33,9 @@ class CacheEntry:
         """Return the stored answer, or None if it is missing or damaged."""
         if self.path is None or self.is_write_only:
             return None
-        try:
-            stored = self.path.read_bytes()
-        except OSError:
-            return None
-        content = stored[_CHECKSUM_LENGTH:]
-        if stored[:_CHECKSUM_LENGTH] != _checksum(self.path, content):
-            return None
-        mark_used(self.path)
+        content = _intact_content(self.path)
+        if content is not None:
+            mark_used(self.path)
         return content
 
     def write(self, content: bytes) -> None:
@@ -56,7 +51,7 @@ class CacheEntry:
             with suppress(OSError):
                 temporary.unlink(missing_ok=True)
         else:
-            note_write(self.path.parent, _CHECKSUM_LENGTH + len(content))
+            note_write(self.path.parent, _CHECKSUM_LENGTH + len(content), _is_entry)
 
     def read_json(self) -> Any:
         """Return the data that `write_json` stored, or None on a miss."""
@@ -89,6 +84,19 @@ class ResultStore:
 
 
 NO_RESULTS = ResultStore()
+
+
+def _intact_content(path: Path) -> bytes | None:
+    try:
+        stored = path.read_bytes()
+    except OSError:
+        return None
+    content = stored[_CHECKSUM_LENGTH:]
+    return content if stored[:_CHECKSUM_LENGTH] == _checksum(path, content) else None
+
+
+def _is_entry(path: Path) -> bool:
+    return _intact_content(path) is not None
 
 
 def _checksum(path: Path, content: bytes) -> bytes:

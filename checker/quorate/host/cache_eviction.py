@@ -9,12 +9,10 @@ import os
 import re
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
-
-from quorate.host.digest import digest
 
 MAX_BYTES = 500 * 10**6
 MAX_IDLE_SECONDS = 90 * 24 * 3600
@@ -26,7 +24,8 @@ SCAN_SHARE = 0.05
 STAMP = "last-eviction"
 """The file whose modification time is that of the last scan."""
 # The folder may be one of the user's, so nothing but entries and their temporary files is ever removed.
-_OWN_NAME = re.compile(rf"[0-9a-f]{{{len(digest(b''))}}}\.[\w.-]+|[0-9a-f]{{16}}\.\d+\.\d+\.part")
+_ENTRY_NAME = re.compile(r"[0-9a-f]{64}\.[\w.-]+")
+_TEMPORARY_NAME = re.compile(r"[0-9a-f]{16}\.\d+\.\d+\.part")
 
 _bytes_since_scan: Counter[Path] = Counter()
 
@@ -42,14 +41,14 @@ def mark_used(path: Path) -> None:
         os.utime(path)
 
 
-def note_write(folder: Path, size: int) -> None:
-    """Account for a new entry, and evict others if a scan is due."""
+def note_write(folder: Path, size: int, is_entry: Callable[[Path], bool]) -> None:
+    """Account for a new entry, and evict others if a scan is due. `is_entry` recognizes one by its content."""
     _bytes_since_scan[folder] += _allocated(size)
     if _bytes_since_scan[folder] > SCAN_SHARE * MAX_BYTES or not _was_scanned_recently(folder):
         del _bytes_since_scan[folder]
         with suppress(OSError):
             (folder / STAMP).touch()
-            _evict(folder)
+            _evict(folder, is_entry)
 
 
 def _was_scanned_recently(folder: Path) -> bool:
@@ -60,7 +59,7 @@ def _was_scanned_recently(folder: Path) -> bool:
         return False
 
 
-def _evict(folder: Path) -> None:
+def _evict(folder: Path, is_entry: Callable[[Path], bool]) -> None:
     """Keep the most recently used entries that fit the limits, and remove the others."""
     oldest_allowed = time.time() - MAX_IDLE_SECONDS
     total = 0
@@ -69,13 +68,15 @@ def _evict(folder: Path) -> None:
         if total > MAX_BYTES or stored.last_use < oldest_allowed:
             # Another run may have removed the file or, on Windows, have it open.
             with suppress(OSError):
-                Path(stored.path).unlink()
+                path = Path(stored.path)
+                if _TEMPORARY_NAME.fullmatch(path.name) or is_entry(path):
+                    path.unlink()
 
 
 def _stored_files(folder: Path) -> Iterator[_StoredFile]:
     with os.scandir(folder) as entries:
         for entry in entries:
-            if _OWN_NAME.fullmatch(entry.name):
+            if _ENTRY_NAME.fullmatch(entry.name) or _TEMPORARY_NAME.fullmatch(entry.name):
                 with suppress(OSError):
                     status = entry.stat()
                     yield _StoredFile(status.st_mtime, _allocated(status.st_size), entry.path)

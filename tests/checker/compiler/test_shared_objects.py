@@ -59,6 +59,8 @@ class M(Model):
         ("self.peers[a] = Peer()\nself.backup = self.peers[a]", True),
         ("new = Peer()\nself.peers[a] = new\nself.backup = new", True),
         ("seen = set()\nself.peers[a].seen = seen\nseen.add(b)", True),
+        ("me = self.peers[a]\nself.history.append(me)\nme.is_up = False\nself.peers[a] = Peer()", True),
+        ("old = self.history.pop()\nself.backup = old\nself.history.append(old)\nold.is_up = False", True),
         ("self.backup = deepcopy(self.peers[a])", False),
         ("self.backup = replace(self.peers[a], seen=set())", False),
         ("self.peers[a] = replace(self.peers[a], is_up=False)", False),

@@ -38,7 +38,7 @@ def test_idle_entries_expire_but_other_files_stay(tmp_path):
     idle.write(b"idle")
     recent.write(b"recent")
     abandoned = tmp_path / f"{idle.path.stem[:16]}.1.2.part"
-    foreign = [tmp_path / name for name in ("notes.txt", "cafe.json", f"copy-of-{idle.path.name}")]
+    foreign = [tmp_path / name for name in ("notes.txt", f"{64 * 'a'}.tar.gz", f"copy-of-{idle.path.name}")]
     for path in (abandoned, *foreign):
         path.write_text("")
     for path in tmp_path.iterdir():

@@ -194,7 +194,12 @@ JOBS = """
 class Job:
     tries: Annotated[int, Int(0, 3)] = 0
 
+@dataclass
+class Box:
+    job: Job
+
 class M(Model):
+    box = Option(Box, init=None)
     current = Option(Job, init=Job())
     spare = Option(Job, init=None)
     queue = Seq(Job, 4, init=[Job(), Job()])
@@ -214,6 +219,11 @@ class M(Model):
         "job = self.spare\nif job is None:\n    job = Job()\n    self.spare = job\njob.tries = 1\nseen = self.spare",
         "job = Job()\nself.queue.insert(-1, job)\njob.tries = 1\nseen = self.queue[1]",
         "seen = self.current\nself.queue.append(seen)\nself.current = None\nself.queue[-1].tries = 1",
+        "job = Job()\nself.queue[0:0] = [job]\njob.tries = 1\nseen = self.queue[0]",
+        "job = Job()\nself.box = Box(job)\njob.tries = 1\nseen = self.box.job",
+        "seen = self.current\nself.box = Box(seen)\nself.current = None\nself.box.job.tries = 1",
+        "job = self.queue.pop()\nself.box = Box(job)\njob.tries = 1\nseen = self.box.job",
+        "seen = self.queue[0]\nself.spare = self.queue.pop(0)\nself.spare.tries = 1",
         "seen = self.queue.pop()\nself.spare = seen\nself.spare.tries = 1",
         "seen = self.queue[1]\nself.queue = [job for job in self.queue[1:]]\nself.queue[0].tries = 1",
         "seen = self.queue[0]\nself.queue[0], self.queue[1] = self.queue[1], self.queue[0]\nself.queue[1].tries = 1",

@@ -7,12 +7,13 @@ The state holds immutable values. Reading `self.log[i]` returns a snapshot that 
 
 from __future__ import annotations
 
+import dataclasses
 import enum
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
 from quorate.language.types.base import UNSET, ModelFault, Type
-from quorate.language.types.locations import StatePath
+from quorate.language.types.locations import ObjectStore, StatePath
 from quorate.language.types.scalars import NodeValue
 
 
@@ -124,21 +125,35 @@ class Compound:
 
 def note_store(place: StatePath, keys: tuple[Any, ...], value: Any) -> None:
     """Record where a write has put the mutable dataclasses in `value`, so that their names can follow them."""
-    if isinstance(value, Sequence) and not hasattr(value, "_fields"):
-        if any(map(_is_mutable_object, getattr(value, "_items", value))):
-            for index, item in enumerate(value):
-                note_store(place, (*keys, index), item)
+    if place.types is None:
         return
-    if not _is_mutable_object(value) or place.types is None:
+    for key, part in _parts_to_follow(value):
+        note_store(place, (*keys, key), part)
+    if not _is_mutable_object(value):
         return
     target = StatePath(place.state, place.types, place.variable, (*place.keys, *keys))
     if not isinstance(value, Compound):
-        place.state.stores += ((value, target),)
-    elif value._place is not None and value._place.types is None:
-        # The object had left the state, as by `pop`, so this is now its only location.
-        object.__setattr__(value, "_place", target)
+        place.state.stores += (ObjectStore(value, target, None),)
     elif value._place is not None:
-        place.state.stores += ((value._place.follow(), target),)
+        source = value._place.follow()
+        # The store is logged where the object is now, or was last.
+        owner = source.state if source.state.origin is None else source.state.origin
+        owner.stores += (ObjectStore(source, target, target.read()),)
+        if source.types is None and source.removal is None:
+            # The object was outside the state, as after `pop`, so this is now its only location.
+            source.log_move(source.state[source.variable])
+
+
+def _parts_to_follow(value: Any) -> Iterable[tuple[Any, Any]]:
+    """Return the components of a stored value that may be, or contain, objects with names of their own."""
+    if isinstance(value, Compound):
+        has_objects = isinstance(value, Sequence) and any(map(_is_mutable_object, value._items))
+        return enumerate(value) if has_objects and not hasattr(value._type, "fields") else ()  # type: ignore[arg-type]
+    if dataclasses.is_dataclass(value):
+        return [(field.name, getattr(value, field.name)) for field in dataclasses.fields(value)]
+    if isinstance(value, tuple | list):
+        return zip(getattr(value, "_fields", range(len(value))), value, strict=True)
+    return value.items() if isinstance(value, dict) else ()
 
 
 def _is_mutable_object(value: Any) -> bool:

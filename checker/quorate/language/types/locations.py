@@ -6,8 +6,10 @@ position of a sequence. The working state logs these moves, so that a location c
 
 from __future__ import annotations
 
+import itertools
 import sys
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from quorate.language.source.locations import is_quorate_source
@@ -24,12 +26,22 @@ class Move(NamedTuple):
     """If the write only rearranged the sequence at `path`, the new position of each element that remains."""
 
 
+@dataclass(frozen=True)
+class ObjectStore:
+    """A write that put a mutable dataclass with this `value` at `target`. `source` is its earlier location, or the
+    Python object if it is new. Later stores have higher numbers."""
+
+    source: Any
+    target: StatePath
+    value: Any
+    number: int = field(default_factory=itertools.count().__next__)
+
+
 class WorkingState(dict[str, Any]):
-    """The values of the variables during a step, and the moves that the step has made."""
+    """The values of the variables during a step, and the moves and stores that the step has made."""
 
     moves: tuple[Move, ...] = ()
-    stores: tuple[tuple[Any, StatePath], ...] = ()
-    """Each mutable dataclass that the step has stored, as its earlier location or as a new object, and its new one."""
+    stores: tuple[ObjectStore, ...] = ()
     origin: WorkingState | None = None
     """If this holds the values before a move, the working state that made the move."""
 
@@ -67,17 +79,21 @@ class StatePath:
         path.removal = self.removal
         return path
 
-    def follow(self) -> StatePath:
-        """Return the present location of the object that was here. It may have been stored elsewhere since."""
+    def follow(self, after: int = -1) -> StatePath:
+        """Return the present location of the object that was here. A store with a number `after` this one may have
+        moved it elsewhere."""
         present = self._after_moves()
-        if present.state.origin is not None:
-            for source, target in present.state.origin.stores:
-                left = source._after_moves() if isinstance(source, StatePath) else None
-                if left is not None and left.removal is present.removal and left._contains(present):
-                    moved = StatePath(target.state, target.types, target.variable)
-                    moved.keys = (*target.keys, *present.keys[len(left.keys) :])
-                    moved.age = target.age
-                    return moved.follow()
+        for store in () if present.state.origin is None else present.state.origin.stores:
+            if store.number <= after or not isinstance(store.source, StatePath):
+                continue
+            left = store.source._after_moves()
+            # If the object changed after the store, the target holds an older copy of it.
+            if left.removal is present.removal and left._contains(present) and left.read() == store.value:
+                target = store.target
+                moved = StatePath(target.state, target.types, target.variable)
+                moved.keys = (*target.keys, *present.keys[len(left.keys) :])
+                moved.age = target.age
+                return moved.follow(store.number)
         return present
 
     def _contains(self, other: StatePath) -> bool:

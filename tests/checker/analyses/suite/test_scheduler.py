@@ -1,10 +1,15 @@
 """Proofs for any size run beside the searches, but reports do not depend on which of them finishes first."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate.analyses.suite import scheduler
+from quorate.analyses.suite.checks import ProofCheck
+from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import load_suites
 from quorate.analyses.suite.runner import run_check
+from quorate.data.errors import Exit
 
 MODEL = """\
 from quorate import Model, Node, Param, Set, action, invariant, require
@@ -74,3 +79,15 @@ def test_a_violation_cancels_the_proof_with_any_number_of_workers(checks, worker
     search, proof = scheduler.run_checks(checks("True"), workers, bool, lambda label, _: started.append(label))
     assert (search.verdict, proof.is_skipped) == ("violated", True)
     assert (proof.check.label in started) == (workers > 1)
+
+
+def test_a_proof_is_recognized_although_its_outcome_has_other_defaults(checks, monkeypatch):
+    def finish(check, _):
+        changed = replace(check, fixed_defaults=("top=1",)) if isinstance(check, ProofCheck) else check
+        return CheckOutcome(changed, "holds", Exit.HOLDS)
+
+    monkeypatch.setattr(scheduler, "run_check", finish)
+    monkeypatch.setattr(scheduler, "_run_in_parallel", scheduler._run_in_this_process)
+    search, proof = checks("True")
+    outcomes = scheduler.run_checks([search, proof], 2, bool)
+    assert [isinstance(outcome.check, ProofCheck) for outcome in outcomes] == [False, True]
