@@ -27,9 +27,13 @@ NEEDED = ("jinja2", "markupsafe")
 UNUSED_TOOLS = ("mutation", "suite", "diff", "simulate")
 UNUSED_EXTENSIONS = ("agents", "conformance", "logs", "probabilistic", "receipt", "repair")
 LEFT_OUT = (
-    *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "reduce")),
+    *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "hunt", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
+    "quorate/compiler/diagnostics/errors_page.py",
+    "quorate_reports/commands/disk_search",
+    *(f"quorate_reports/commands/check/{name}.py" for name in ("command", "lint", "model_files", "sweep", "watch")),
+    *(f"quorate_reports/formats/{name}.py" for name in ("github", "junit")),
     "quorate_models/expected.toml",
     "quorate_models/suites",
     "quorate_reports/cli/completions",
@@ -37,7 +41,7 @@ LEFT_OUT = (
     "quorate_reports/formats/schemas",
 )
 """Modules omitted to keep the download small. The page only checks, proves and explores a model."""
-WITH_Z3 = tuple(f"analyses/prove/{name}" for name in ("diagnosis", "lemmas", "liveness", "parameterized/validation"))
+WITH_Z3 = tuple(f"analyses/prove/{name}" for name in ("diagnosis", "lemmas", "liveness", "parameterized"))
 """The folders of `quorate` that only a proof imports. They are downloaded with z3, before the first proof."""
 
 

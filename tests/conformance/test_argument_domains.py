@@ -261,7 +261,7 @@ def test_process_choices_equal_action_arguments():
     assert by_process.actions == by_actions.actions
 
 
-@pytest.mark.parametrize("table", [("a", "b"), [1, True], ((1, Place.A),), ({1}, (1,))])
+@pytest.mark.parametrize("table", [("a", 1), ("a", "b c"), [1, True], ((1, Place.A),), ({1}, (1,))])
 def test_table_without_a_supported_element_type_is_rejected(table):
     with pytest.raises(DeclarationError):
         action(x=table)(lambda self, x: None)

@@ -219,7 +219,7 @@ def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
 @pytest.mark.parametrize("damage", ["empty", "shortened", "flipped", "foreign"])
 def test_corrupt_cache_entry_is_recompiled_and_replaced(tmp_path: Path, damage: str) -> None:
     compile_module(SUM, tmp_path)
-    (entry,) = tmp_path.iterdir()
+    (entry,) = tmp_path.glob("*.object")
     intact = entry.read_bytes()
     middle = len(intact) // 2
     flipped = intact[:middle] + bytes([intact[middle] ^ 1]) + intact[middle + 1 :]
@@ -262,7 +262,7 @@ def test_concurrent_threads_share_one_cache(tmp_path: Path) -> None:
     for thread in threads:
         thread.join()
     assert results == {number: [6, 7, 8, 9] for number in range(4)}
-    assert len(list(tmp_path.iterdir())) == 4
+    assert len(list(tmp_path.glob("*.*"))) == 4
 
 
 @pytest.mark.slow

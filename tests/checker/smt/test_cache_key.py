@@ -35,7 +35,7 @@ def kept(folder):
     part, node = system.actions[0], build.model.types["N"]
     recheck_asymmetries(system, folder, {node: {part: SymmetryBreak(part.name, "N", "ends early")}}, Deadline())
     ProofCache(build, Queue.model_properties()).add({})
-    names = {entry.name for entry in folder.iterdir()}
+    names = {entry.name for entry in folder.glob("*.*")}
     assert len({name.partition(".")[2] for name in names}) == 2
     return names
 
