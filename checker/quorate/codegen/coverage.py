@@ -7,6 +7,7 @@ tracked: they are the inner loops of the search, and the enclosing `require` alr
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -24,7 +25,7 @@ class CoveragePlan:
     first_word: int
     sites: tuple[int, ...]
 
-    @property
+    @functools.cached_property
     def words(self) -> int:
         """The number of 64-bit words that the coverage bits occupy."""
         return -(-len(self.sites) // SITES_PER_WORD)

@@ -18,9 +18,19 @@ from quorate.search.recent_state_cache import RecentStateCache
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import Canonicalizer
 
-BLOCK_SIZE = 1 << 14
+MIN_BLOCK_SIZE = 1 << 10
+MAX_BLOCK_SIZE = 1 << 14
+"""The range of the number of states that one thread expands in one piece."""
+BLOCK_WORK = 1 << 16
+"""The largest work of a block, in words of its states. With smaller blocks, more threads can share a level."""
 MIN_BATCH_CAPACITY = 1 << 15
 """The minimum number of successors that a batch can hold, unless states are wide."""
+
+
+def block_size(work_per_state: int) -> int:
+    """Return the number of states in a block: a power of two, so that a block consists of whole strips."""
+    fitting = max(MIN_BLOCK_SIZE, BLOCK_WORK // work_per_state)
+    return min(MAX_BLOCK_SIZE, 1 << fitting.bit_length() - 1)
 
 
 class ThreadCounters:
@@ -122,22 +132,25 @@ class ExpanderThread:
     batch that the search has consumed."""
 
     batch_type = SuccessorBatch
+    work_per_word = 1
+    """The cost of expanding a state, relative to an ordinary state of the same width."""
 
     def __init__(
         self, kernel: Kernel, store: StateSource, batches: int, canonicalizer: Canonicalizer | None, size: int = 0
     ) -> None:
         self.kernel, self.store, self.canonicalizer = kernel, store, canonicalizer
+        self.block_size = block_size(self.work_per_word * kernel.layout.words)
         self.counters = ThreadCounters(kernel)
         self.consumed_counters = self.counters.snapshot()
         self.recent = [RecentStateCache(kernel.layout.words) for _ in range(1 if canonicalizer is None else 2)]
         self.batches = [self.batch_type(kernel, self.recent, size) for _ in range(batches)]
-        self.live = (ctypes.c_uint8 * BLOCK_SIZE)()
+        self.live = (ctypes.c_uint8 * self.block_size)()
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job[Job.STORE], self.job[Job.LIVE] = store.states_address, ctypes.addressof(self.live)
         for cell, array in zip((Job.COUNTS, Job.PRUNED, Job.DROPPED, Job.COVERAGE), self.counters.arrays, strict=True):
             self.job[cell] = ctypes.addressof(array)
         self.job[Job.CAPACITY] = self.batches[0].capacity
-        self.orbit_sizes = (ctypes.c_uint64 * (BLOCK_SIZE if canonicalizer is not None else 0))()
+        self.orbit_sizes = (ctypes.c_uint64 * (self.block_size if canonicalizer is not None else 0))()
         self.job[Job.ORBIT_SIZES] = ctypes.addressof(self.orbit_sizes)
         step_invariants = sum(prop.is_step_invariant for prop in kernel.system.properties)
         self.stutter_results = (ctypes.c_uint64 * stutter_words(step_invariants))()
@@ -151,7 +164,9 @@ class ExpanderThread:
         return self.kernel.expand_all if self.canonicalizer is None else self.kernel.expand_canonical
 
     def filter_batch(self, batch: SuccessorBatch, count: int) -> None:
+        """Prepare the first `count` successors of a batch for the search."""
         batch.filter_duplicates(self.store, count, self.canonicalizer)
+        batch.counters = self.counters.snapshot()
 
     def clear_duplicate_filters(self) -> None:
         """Forget the recently seen states, so that they are generated again for a different visited set."""
@@ -162,8 +177,8 @@ class ExpanderThread:
         """Yield the successors of the states `first` .. `end` - 1 in batches, block by block. Without `get_batch` to
         supply empty batches, one batch is reused and is valid only until the next iteration."""
         job, address = self.job, ctypes.addressof(self.job)
-        for begin in range(first, end, BLOCK_SIZE):
-            stop = min(end, begin + BLOCK_SIZE)
+        for begin in range(first, end, self.block_size):
+            stop = min(end, begin + self.block_size)
             # `ctypes.memset` would release the GIL.
             memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
             job[Job.BLOCK], job[Job.STOP_REASON] = begin, ExpansionStop.NONE
@@ -196,6 +211,5 @@ class ExpanderThread:
         batch.state, batch.detail, batch.action = int(job[Job.FIRST]), int(job[Job.DETAIL]), int(job[Job.ACTION])
         batch.ends_block = not has_more or batch.finding != ExpansionStop.NONE
         size = batch.end - batch.first if batch.ends_block else 0
-        batch.live = ctypes.string_at(self.live, size)
+        batch.live = ctypes.string_at(self.live, size) if size else b""
         batch.orbit_sizes = None if self.canonicalizer is None else self.orbit_sizes[:size]
-        batch.counters = self.counters.snapshot()

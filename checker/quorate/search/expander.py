@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job
 from quorate.data.errors import UsageError
-from quorate.search import batches
 from quorate.search.batches import Batches, ExpanderThread, StateSource, SuccessorBatch, combine_counters
 
 if TYPE_CHECKING:
@@ -97,14 +96,14 @@ class Expander:
     def expand_level(self, first: int, end: int) -> Batches:
         """Yield the successors of the level `first` .. `end` - 1 in batches, each valid until the next is requested.
         Expand levels in order, and call `pause` at the end if there are several threads."""
-        if self.parallel is None and end - first >= MIN_PARALLEL_BLOCKS * batches.BLOCK_SIZE:
+        if self.parallel is None and end - first >= MIN_PARALLEL_BLOCKS * self.main.block_size:
             # Imported lazily to keep small checks fast.
             from quorate.search.parallel_expansion import ParallelExpander
 
             count = BATCHES_PER_THREAD if self.threads > 1 else 1
             for _ in range(self.threads):
                 self.workers.append(self.thread_type(self.kernel, self.store, count, self.canonicalizer, self.capacity))
-            self.parallel = ParallelExpander(self.workers, first, batches.BLOCK_SIZE)
+            self.parallel = ParallelExpander(self.workers, first, self.main.block_size)
         if self.parallel is not None:
             yield from self.parallel.expand_level(end, lambda: self.store.count)
             return

@@ -22,7 +22,8 @@ from quorate_models.two_phase_commit import TwoPhaseCommit
 @pytest.fixture
 def in_small_batches(monkeypatch):
     """Shrink blocks and batches so that even a small model needs many of each."""
-    monkeypatch.setattr(batches, "BLOCK_SIZE", 4)
+    monkeypatch.setattr(batches, "BLOCK_WORK", 0)
+    monkeypatch.setattr(batches, "MIN_BLOCK_SIZE", 4)
     monkeypatch.setattr(batches, "MIN_BATCH_CAPACITY", 2)
     monkeypatch.setattr(expander, "BATCH_WORDS", 0)
     monkeypatch.setattr(expander, "MIN_PARALLEL_BLOCKS", 0)

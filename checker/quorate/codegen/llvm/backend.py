@@ -146,11 +146,14 @@ def _target_machine(*, quick: bool) -> Any:
     triple, cpu, features = host_target()
     try:
         target = llvm.Target.from_triple(triple)
+        is_x86 = target.name.startswith("x86")
+        # A loop over states would gather each word from several states, which is slower than scalar code.
+        tuning = ["+prefer-no-gather", "+prefer-no-scatter"] if is_x86 else []
         return target.create_target_machine(
             cpu=cpu,
-            features=features,
+            features=",".join(filter(None, [features, *tuning])),
             opt=0 if quick else 2,
-            reloc="static" if target.name.startswith("x86") else "default",
+            reloc="static" if is_x86 else "default",
             codemodel="jitdefault",
             jit=True,
         )

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import ctypes
+import itertools
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from functools import partial
-from itertools import accumulate
+from functools import partial, reduce
+from operator import or_
 from typing import Any
 
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.late_messages import LateBound
 from quorate.search.batches import ExpanderThread, SuccessorBatch, combine_counters
 from quorate.search.bfs import BreadthFirstSearch, Violation
-from quorate.search.chains.chain_thread import ChainBatch, ChainReport, ChainThread, TransientState
+from quorate.search.chains.chain_thread import ChainBatch, ChainReport, ChainThread
+from quorate.search.chains.queues import TransientState
 from quorate.search.chains.stages import DeliveryStage, chain_length, packed_network
 from quorate.search.symmetry.canonical import Canonicalizer
 
@@ -42,8 +44,8 @@ class ChainSearch(BreadthFirstSearch):
         self._has_pruned = False
         self._replayer: DeliveryStage | None = None
         self._transient_bits = [0] * self.kernel.layout.words
-        self._delivery_counters = bytes(len(self.expander.main.consumed_counters))
-        """The bitwise OR of the delivery stages' counter snapshots. A counter is nonzero if it is so in any stage."""
+        self._delivery_counters: dict[ChainThread, list[bytes]] = {}
+        """The latest counter snapshots of each thread's delivery stages."""
 
     def _thread_type(self) -> Callable[..., ExpanderThread]:
         return partial(ChainThread, bound=self.bound, open_properties=lambda: tuple(self.open_properties))
@@ -60,15 +62,11 @@ class ChainSearch(BreadthFirstSearch):
         self._decided = report.decided
         self._has_pruned |= report.has_pruned
         self._transient_bits = [old | new for old, new in zip(self._transient_bits, report.varying_bits, strict=True)]
-        merged = int.from_bytes(self._delivery_counters)
-        for snapshot in report.counters:
-            merged |= int.from_bytes(snapshot)
-        self._delivery_counters = merged.to_bytes(len(self._delivery_counters))
+        self._delivery_counters[report.thread] = report.counters
         # A thread that runs ahead may have evaluated a property that is decided by now.
-        ends = list(accumulate((plan.words for plan in self.kernel.coverage_plans), initial=0))
         for index in self.open_properties:
-            plan = len(self.kernel.system.actions) + index
-            for word in range(ends[plan], ends[plan + 1]):
+            plan = self.kernel.coverage_plans[len(self.kernel.system.actions) + index]
+            for word in range(plan.first_word, plan.first_word + plan.words):
                 self.covered[word] |= report.covered[word]
 
     def _step_violation(self, batch: SuccessorBatch) -> Violation:
@@ -89,7 +87,9 @@ class ChainSearch(BreadthFirstSearch):
 
     def total_counters(self) -> list[list[int]]:
         stored = super().total_counters()
-        in_chains = self.expander.main.counters.unpack(self._delivery_counters)
+        # The bitwise OR is zero exactly where the sum is, and much faster to compute.
+        merged = reduce(or_, map(int.from_bytes, itertools.chain.from_iterable(self._delivery_counters.values())), 0)
+        in_chains = self.expander.main.counters.unpack(merged.to_bytes(len(self.expander.main.consumed_counters)))
         *totals, coverage = combine_counters(stored, in_chains)
         counts, cuts, dropped = (
             [count or min(total, 1) for count, total in zip(exact, combined, strict=True)]
@@ -137,7 +137,6 @@ class ChainSearch(BreadthFirstSearch):
         if len(packed_network(self.kernel, self.bound, state)) <= self.bound.limit:
             return
         self._replayer = self._replayer or DeliveryStage(self.kernel, self.store)
-        self._replayer.clear_duplicate_filters()
         words = (ctypes.c_uint64 * len(state))(*state)
         for batch in self._replayer.expand_array(ctypes.addressof(words), 1):
             yield from (tuple(batch.buffer[i * batch.words : (i + 1) * batch.words]) for i in range(batch.count))

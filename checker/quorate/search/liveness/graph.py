@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 from quorate.codegen.kernel_abi import ExpansionStop, Job, StateFlags
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.reasons.inconclusive import LimitReached
-from quorate.search.batches import BLOCK_SIZE
+from quorate.search.batches import MAX_BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edge_permutations import EdgePermutations
@@ -108,11 +108,11 @@ class TransitionGraph:
         batch = search.expander.scratch_batch
         job[Job.BUFFER], job[Job.ORIGINS] = ctypes.addressof(batch.buffer), ctypes.addressof(batch.origins)
         expanded = search.stats.expanded
-        for first in range(0, expanded, BLOCK_SIZE):
+        for first in range(0, expanded, MAX_BLOCK_SIZE):
             if search.interrupted():
                 raise KeyboardInterrupt
             job[Job.STRIP], job[Job.FIRST], job[Job.ACTION] = first, first, 0
-            job[Job.LIMIT], job[Job.FILLED], job[Job.EDGE_BASE] = min(first + BLOCK_SIZE, expanded), 0, done
+            job[Job.LIMIT], job[Job.FILLED], job[Job.EDGE_BASE] = min(first + MAX_BLOCK_SIZE, expanded), 0, done
             has_more = 1
             while has_more:
                 has_more = code.expand(ctypes.addressof(job))
