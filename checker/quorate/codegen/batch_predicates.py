@@ -9,10 +9,10 @@ from pathlib import Path
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import StateScanEmitter
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
-from quorate.codegen.llvm.lookup_tables import emit_module_init
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import I8, POINTER, Module
 from quorate.codegen.packing.layout import StateLayout, state_layout
+from quorate.codegen.units import SystemSource
 from quorate.compiler import ir
 
 
@@ -29,14 +29,11 @@ class BatchPredicateEmitter(StateScanEmitter):
         b.store(b.zext(holds, I8), b.gep(target, b.sub(self.current.get(), self.load_job(Job.FIRST)), I8))
 
 
-def _emit_predicates(system: ir.System) -> Module:
+def _emit_predicates(module: Module, system: ir.System) -> None:
     layout = state_layout(system.variables)
     plans = plan_coverage(system)
-    module = Module()
     for index in range(len(system.properties)):
         BatchPredicateEmitter(module, system, layout, index, plans[len(system.actions) + index]).emit_function()
-    emit_module_init(module)
-    return module
 
 
 class BatchPredicates:
@@ -44,7 +41,7 @@ class BatchPredicates:
 
     def __init__(self, system: ir.System, cache_dir: Path | None, *, quick: bool = False) -> None:
         plans = plan_coverage(system)
-        self._code: CompiledModule = compile_module(ModuleSource(_emit_predicates, system), cache_dir, quick=quick)
+        self._code: CompiledModule = compile_module(SystemSource(_emit_predicates, system), cache_dir, quick=quick)
         self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in plans)))()
 
     def evaluate(self, index: int, states: int, count: int) -> bytes:

@@ -45,7 +45,9 @@ def _emit_check(ctx: EmitContext, job: Value, constraint: ir.PropertyIR, violate
     ctx.frame = EmitFrame(frame.states, constraint.locals, frame.on_fault)
     for variable, group in groupby(conjuncts(constraint.condition), _cacheable_variable):
         part = ir.Lazy(constraint.condition.type, "and", tuple(group))
-        if variable is None or len([*walk_ir(part)]) < MIN_MEMO_NODES or len(b.module.functions) + 1 >> _ID_BITS:
+        # The units of a kernel share the cache, but each numbers its own functions.
+        lacks_id = b.module.is_unit or len(b.module.functions) + 1 >> _ID_BITS
+        if variable is None or lacks_id or len([*walk_ir(part)]) < MIN_MEMO_NODES:
             b.branch_if(b.not_(ctx.emit(part)), violated)
             continue
         function = _outline_condition(ctx, replace(constraint, condition=part), variable)

@@ -26,6 +26,7 @@ from quorate.codegen.statements import new_context
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
 from quorate.compiler.speculation_safety import may_fail
+from quorate.compiler.stubs import InterpretedAction
 from quorate.language.types import MapType
 
 MAX_ARGUMENT_VALUES = 8
@@ -49,7 +50,7 @@ class GuardPrefilter:
 
 def find_prefilter(action: ir.ActionIR, schedule: GuardSchedule) -> GuardPrefilter | None:
     """Return the prefilter of an action, or None if no cheap test can rule the action out."""
-    if may_fail(action.choices):
+    if isinstance(action, InterpretedAction) or may_fail(action.choices):
         return None
     first = action.choices[0].domain if action.receives is not None else None
     bag = first if isinstance(first, ir.Elements) and has_few_slots(first.container.type) else None

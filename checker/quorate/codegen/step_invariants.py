@@ -29,12 +29,15 @@ from quorate.codegen.packing.layout import WORD, StateLayout, cell_layout, is_na
 from quorate.codegen.pointwise_step_invariants import CellPairTable, emit_pair_table, is_pointwise
 from quorate.codegen.statements import new_context
 from quorate.codegen.step_memo import StepMemo, shares_step_check
+from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.types import MapType
 
 STEP_CHECK = "check_step"
+STEP_CHECK_PARAMETERS = dict.fromkeys(("job", "old", "new", "row"), POINTER)
+STUTTER_CHECK = "check_stuttering"
 MAX_PRECOMPUTED = 7
 """The number of precomputed quantifiers that fit in a byte next to the stutter flag."""
 
@@ -57,6 +60,19 @@ class EmittedStepInvariant:
     read_masks: dict[int, int]
     precomputed: tuple[ir.Fold, ...]
     table: CellPairTable | None = None
+
+
+@dataclass(frozen=True)
+class StepChecks:
+    """How an action checks the `count` step invariants: it calls the function `shared`, or else tests each of the
+    `invariants` itself."""
+
+    count: int
+    invariants: tuple[EmittedStepInvariant, ...]
+    shared: Function | None
+
+
+NO_STEP_CHECKS = StepChecks(0, (), None)
 
 
 def quantified_map(condition: ir.Expr) -> int | None:
@@ -140,7 +156,7 @@ class StepInvariantEmitter:
                 yield self.ctx.unrank(kind.key_type, key)
 
     def emit_fault(self, site: int) -> None:
-        self.b.ret(i64(StepResult.FAULT + site))
+        self.b.ret(self.b.add(load_site(self.b, site), i64(StepResult.FAULT)))
 
     @property
     def read_masks(self) -> dict[int, int]:
@@ -183,7 +199,7 @@ def emit_stutter_check(
     It writes one byte per state and step invariant. Bit 0 is set if the invariant holds on the stuttering step, and the
     higher bits hold the values of its precomputed quantifiers.
     """
-    b, (job,) = begin_function(module, "check_stuttering", VOID, job=POINTER)
+    b, (job,) = begin_function(module, STUTTER_CHECK, VOID, job=POINTER)
     store, stutter = (b.load_at(job, int(cell), POINTER) for cell in (Job.STORE, Job.STUTTER))
     first, end = (b.load_at(job, int(cell)) for cell in (Job.FIRST, Job.END))
     with b.for_range(first, end) as state, ExitStack() as stack:
@@ -218,11 +234,10 @@ def may_be_violated(b: LLVMBuilder, flags: Value, old: Value, new: Value, masks:
 
 def emit_step_check(
     module: Module, system: ir.System, layout: StateLayout, invariants: tuple[EmittedStepInvariant, ...]
-) -> None:
+) -> Function:
     """Add `check_step(job, old, new, row)`, where `row` has the old state's flags. It returns the `StepResult` of the
     first invariant that does not hold, with that property's index in the upper 32 bits."""
-    pointers = dict.fromkeys(("job", "old", "new", "row"), POINTER)
-    b, (job, old, new, row) = begin_function(module, STEP_CHECK, I64, **pointers)
+    b, (job, old, new, row) = begin_function(module, STEP_CHECK, I64, **STEP_CHECK_PARAMETERS)
     b.function.attributes.append("noinline")
     common_flags = Value(I8, "1")
     all_masks: dict[int, int] = {}
@@ -230,8 +245,9 @@ def emit_step_check(
         common_flags = b.and_(common_flags, b.load_at(row, position, I8))
         for word, bits in invariant.read_masks.items():
             all_masks[word] = all_masks.get(word, 0) | bits
-    memo = StepMemo(b, job, system, layout)
-    with b.if_(may_be_violated(b, common_flags, old, new, all_masks)), memo.if_new_step(old, new):
+    with b.if_(may_be_violated(b, common_flags, old, new, all_masks)), ExitStack() as stack:
+        if shares_step_check(system, layout):
+            stack.enter_context(StepMemo(b, job, system, layout).if_new_step(old, new))
         for position, invariant in enumerate(invariants):
             flags = b.load_at(row, position, I8)
             with b.if_(may_be_violated(b, flags, old, new, invariant.read_masks)):
@@ -239,3 +255,4 @@ def emit_step_check(
                 with b.if_(b.icmp_unsigned("!=", result, i64(StepResult.HOLDS)), likely=False):
                     b.ret(b.or_(result, i64(invariant.index << 32)))
     b.ret(i64(StepResult.HOLDS))
+    return b.function

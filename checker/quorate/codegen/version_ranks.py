@@ -34,6 +34,7 @@ def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], la
     if not counters or "renumber_versions" in module.functions:
         return module.functions.get("renumber_versions")
     b, (state,) = begin_function(module, "renumber_versions", VOID, state=POINTER)
+    b.function.internal = True
     b.function.attributes.append("noinline")
     for name, counter in counters:
         emitter = _VersionRankEmitter(b, counter.of)

@@ -2,18 +2,55 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
-from typing import Any
+import weakref
+from collections.abc import Callable, Container, Mapping
+from typing import Any, NamedTuple, TypeVar
 
 from quorate.compiler import ir
 from quorate.host.digest import digest
-from quorate.host.question import QuestionDescriber
+from quorate.host.question import QuestionDescriber, question_digest
 from quorate.language.types import Type
 
+SITE_FIELDS = ("site", "overflow")
 VARIABLE_FIELDS = {ir.Variable: "index", ir.Target: "variable", ir.ActionIR: "receives"}
+T = TypeVar("T")
 
 
-class StableDigester(QuestionDescriber):
+class CodeDigest(NamedTuple):
+    """A `digest` of some IR that ignores the numbers of its `sites`, which are listed in order of appearance."""
+
+    digest: str
+    sites: tuple[int, ...]
+
+
+class _Describer(QuestionDescriber):
+    """A describer that numbers sites in their order of appearance, and omits docstrings."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.sites: dict[int, int] = {}
+
+    def digest(self, part: object) -> str:
+        """Raises UndescribableError."""
+        return digest(self.describe(part))
+
+    def _describe_site(self, site: int) -> object:
+        return self.sites.setdefault(site, len(self.sites))
+
+    def _describe_object(self, value: Any) -> str:
+        if isinstance(value, Type):
+            return _remembered(value, super()._describe_object)
+        if type(value).__module__ != ir.__name__:
+            return super()._describe_object(value)
+        return f"{type(value).__name__}{self.describe(list(self._fields(value).values()))}"
+
+    def _fields(self, node: Any) -> dict[str, object]:
+        fields = dict(vars(node))
+        fields.pop("doc", None)
+        return fields | mapped_sites(node, self._describe_site)
+
+
+class StableDigester(_Describer):
     """A describer that identifies a site by its kind, and a variable by its name and types, instead of by number.
 
     `declared` has the declared types, which distinguish a FIFO network from a map. The nodes whose `id` is in `marked`
@@ -22,25 +59,60 @@ class StableDigester(QuestionDescriber):
 
     def __init__(self, system: ir.System, declared: Mapping[str, Type], marked: Container[int] = ()) -> None:
         super().__init__()
-        self._sites = [f"{site.kind} {site.is_written} {site.in_history}" for site in system.sites]
+        self._system_sites = system.sites
         self._marked = marked
         self.variables = [self.digest((name, kind, declared[name])) for name, kind in system.variables]
 
-    def digest(self, part: object) -> str:
-        """Raises UndescribableError."""
-        return digest(self.describe(part))
+    def _describe_site(self, site: int) -> object:
+        return _site_kind(self._system_sites[site])
 
-    def _describe_object(self, value: Any) -> str:
-        kind = type(value)
-        if kind.__module__ != ir.__name__:
-            return super()._describe_object(value)
-        fields = dict(vars(value))
-        fields.pop("doc", None)
-        for name in ("site", "overflow"):
-            if fields.get(name) is not None:
-                fields[name] = self._sites[fields[name]]
-        if (field := VARIABLE_FIELDS.get(kind)) is not None and fields[field] is not None:
-            fields[field] = self.variables[fields[field]]
-        if kind is ir.Target:
-            fields["path"] = [step if isinstance(step, str) else (step[0], self._sites[step[1]]) for step in value.path]
-        return f"{kind.__name__}{'!' if id(value) in self._marked else ''}{self.describe(list(fields.values()))}"
+    def _fields(self, node: Any) -> dict[str, object]:
+        fields = super()._fields(node)
+        if (name := VARIABLE_FIELDS.get(type(node))) is not None and (index := getattr(node, name)) is not None:
+            fields[name] = self.variables[index]
+        return fields | {"is_marked": id(node) in self._marked}
+
+
+def system_digest(system: ir.System) -> CodeDigest:
+    """Return the digest of a system's variables and code. Each action and property is described only once, however
+    many systems contain it. Raises UndescribableError."""
+    groups = system.actions, system.properties, system.constraints, *(prop.conditions for prop in system.temporal)
+    parts = [[_remembered(node, _part_digest) for node in group] for group in groups]
+    sites = [site for group in parts for part in group for site in part.sites]
+    positions = {site: position for position, site in enumerate(dict.fromkeys(sites))}
+    question = (
+        _Describer().describe(system.variables),
+        [[part.digest for part in group] for group in parts],
+        [(prop.name, prop.kind) for prop in system.temporal],
+        " ".join(f"{positions[site]} {_site_kind(system.sites[site])}" for site in sites),
+    )
+    return CodeDigest(question_digest(question), tuple(positions))
+
+
+def mapped_sites(node: Any, transform: Callable[[int], object]) -> dict[str, Any]:
+    """Return the fields of an IR node that contain site numbers, with `transform` applied to those numbers."""
+    if type(node) is ir.Target:
+        return {"path": tuple(step if isinstance(step, str) else (step[0], transform(step[1])) for step in node.path)}
+    fields = vars(node)
+    return {name: transform(fields[name]) for name in SITE_FIELDS if fields.get(name) is not None}
+
+
+def _part_digest(node: ir.ActionIR | ir.PropertyIR) -> CodeDigest:
+    describer = _Describer()
+    return CodeDigest(describer.digest(node), tuple(describer.sites))
+
+
+def _site_kind(site: ir.Site) -> str:
+    return f"{site.kind} {site.is_written} {site.in_history}"
+
+
+_descriptions: dict[int, Any] = {}
+"""The descriptions of live types and parts, by `id`. They are immutable, but `==` ignores some of their attributes."""
+
+
+def _remembered(value: Any, describe: Callable[[Any], T]) -> T:
+    if id(value) not in _descriptions:
+        _descriptions[id(value)] = describe(value)
+        weakref.finalize(value, _descriptions.pop, id(value), None).atexit = False
+    description: T = _descriptions[id(value)]
+    return description

@@ -7,11 +7,11 @@ import json
 import os
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Hashable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from quorate.host.cache_eviction import mark_used, note_write
 from quorate.host.digest import digest
@@ -20,6 +20,7 @@ from quorate.host.question import question_digest
 NO_CACHE_DIR = Path(os.devnull) / "quorate"
 """A directory that can be neither created nor read, which disables the cache."""
 _CHECKSUM_LENGTH = len(digest(b""))
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -74,10 +75,26 @@ def cache_entry(folder: Path | None, kind: str, *question: object) -> CacheEntry
 
 @dataclass(frozen=True)
 class ResultStore:
-    """The part of the cache from which a suite reuses results. With `is_fresh`, it is written but not read."""
+    """The part of the cache from which a suite reuses results. With `is_fresh`, it is written but not read.
+
+    A store lasts for one run, during which no loaded model changes.
+    """
 
     folder: Path | None = None
     is_fresh: bool = False
+    _memo: dict[tuple[Hashable, ...], Any] = field(default_factory=dict, compare=False, repr=False)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        # A worker loads the models again, possibly after an edit.
+        return ResultStore, (self.folder, self.is_fresh)
+
+    def once(self, compute: Callable[..., T], *arguments: Hashable) -> T:
+        """Return `compute(*arguments)`, computing it only on the first call of this run."""
+        key = (compute, *arguments)
+        if key not in self._memo:
+            self._memo[key] = compute(*arguments)
+        value: T = self._memo[key]
+        return value
 
     def entry(self, kind: str, *question: object) -> CacheEntry:
         return CacheEntry(cache_entry(self.folder, kind, sys.version, *question).path, self.is_fresh)

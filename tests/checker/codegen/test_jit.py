@@ -105,7 +105,7 @@ def test_calls_into_the_c_library_are_linked() -> None:
         b.store_at(array, i, i64(0))
     b.ret_void()
     compiled = compile_module(ModuleSource(lambda: module), None)
-    assert b"memset" in compiled.object_code or b"bzero" in compiled.object_code
+    assert b"memset" in compiled.objects[0] or b"bzero" in compiled.objects[0]
     array = (ctypes.c_uint64 * 1000)(*range(1000))
     compiled.function("f", None, [ctypes.c_void_p, I])(array, 999)
     assert (sum(array), array[999]) == (999, 999)
@@ -168,12 +168,12 @@ def test_code_for_another_target_is_not_loaded(tmp_path: Path, monkeypatch: pyte
 
 
 def test_skipping_the_optimizer_does_not_poison_the_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    unoptimized = compile_module(ModuleSource(sum_below), None, quick=True).object_code
+    unoptimized = compile_module(ModuleSource(sum_below), None, quick=True).objects
     monkeypatch.setenv(NO_OPTIMIZE, "1")
     compiled = compile_module(SUM, tmp_path)
-    assert (compiled.object_code, compiled.quick, call(compiled, 5)) == (unoptimized, False, 6)
+    assert (compiled.objects, compiled.quick, call(compiled, 5)) == (unoptimized, False, 6)
     monkeypatch.delenv(NO_OPTIMIZE)
-    assert compile_module(SUM, tmp_path).object_code != unoptimized
+    assert compile_module(SUM, tmp_path).objects != unoptimized
 
 
 def test_function_with_a_multi_page_stack_frame_runs() -> None:
@@ -207,7 +207,7 @@ def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
                 # Turn a deadlock into SIGALRM.
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)
                 signal.alarm(20)
-                os._exit(call(CompiledModule(compiled.object_code), 5))
+                os._exit(call(CompiledModule(*compiled.objects), 5))
             finally:
                 os._exit(1)
         statuses.append(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
@@ -270,7 +270,7 @@ def test_compiled_code_in_a_reference_cycle_is_freed_safely() -> None:
     """Regression: finalizers ran in arbitrary order, so an engine outlived its LLVM context and crashed."""
     compiled = compile_module(ModuleSource(sum_below), None)
     for _ in range(50):
-        holder: dict[str, object] = {"code": CompiledModule(compiled.object_code)}
+        holder: dict[str, object] = {"code": CompiledModule(*compiled.objects)}
         holder["self"] = holder
         del holder
     gc.collect()

@@ -3,6 +3,8 @@
 Regression: every word of a state had its own instructions, so a state of 4 KB took 15 seconds to compile.
 """
 
+from functools import partial
+
 import pytest
 
 from quorate import (
@@ -28,10 +30,11 @@ from quorate import (
 )
 from quorate.analyses.disk_search.delta_compression_codegen import emit_page_codec
 from quorate.analyses.disk_search.sorted_arrays_codegen import emit_sorted_array_ops
-from quorate.codegen.entry_points import emit_entry_points
+from quorate.codegen.kernel_modules import emit_kernel
 from quorate.codegen.llvm import builder
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.layout import state_layout
+from quorate.codegen.units import SystemSource
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 from quorate.search.symmetry.canonical import Canonicalizer
@@ -159,7 +162,7 @@ def llvm_lines(model):
     system = compile_model(model)
     layout = state_layout(system.variables)
     modules = [Module() for _ in range(5)]
-    emit_entry_points(modules[0], system, layout)
+    modules[0] = SystemSource(partial(emit_kernel, with_deliveries=False), system).text
     emit_visited_set(modules[1], layout.words)
     emit_page_codec(modules[2], layout.words)
     emit_sorted_array_ops(modules[3], layout.words)

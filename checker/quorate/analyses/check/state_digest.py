@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS, OPTIMIZER_BYTES_PER_SECOND
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.module import I64, POINTER, Module, i64
@@ -36,7 +36,7 @@ def digest_states(
         start = time.thread_time()
         _sum_hashes(code, address, SAMPLE_STATES, sizes)
         forecast = (time.thread_time() - start) * count / SAMPLE_STATES
-        if forecast > len(code.object_code) / OPTIMIZER_BYTES_PER_SECOND:
+        if forecast > code.optimize_seconds:
             code = compile_module(source, cache_dir, unroll=False)
     return f"{_sum_hashes(code, address, count, sizes):016x}"
 

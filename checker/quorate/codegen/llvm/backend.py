@@ -10,7 +10,7 @@ import os
 import platform
 import threading
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from quorate.data.errors import InternalError, UsageError
@@ -70,14 +70,14 @@ def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
         return _compile(text, quick=quick, unroll=unroll)
 
 
-def load(object_code: bytes) -> Callable[[str], int]:
-    """Load object code into this process, and return a function from symbol names to addresses (0 if undefined).
+def load(*objects: bytes) -> Callable[[str], int]:
+    """Load and link object code, and return a function from symbol names to addresses (0 if undefined).
 
     The code stays loaded as long as that function is referenced. Raises UsageError if executable memory is denied.
     """
     with _LOCK:
         _require_executable_memory()
-        engine = _link(object_code)
+        engine = _link(objects)
 
     def address_of(name: str) -> int:
         with _LOCK:
@@ -106,17 +106,20 @@ def _compile(text: str, *, quick: bool, unroll: bool) -> bytes:
     return bytes(machine.emit_object(module))
 
 
-def _link(object_code: bytes) -> Any:
-    """Return a new execution engine that holds the code. Objects cannot share one, since their symbols collide."""
+def _link(objects: Sequence[bytes]) -> Any:
+    """Return a new execution engine that holds the code. Programs cannot share one, since their symbols collide."""
     machine = _target_machine(quick=True)
-    placeholder = llvm.parse_assembly("")
-    placeholder.triple = machine.triple
+    placeholders = [llvm.parse_assembly("") for _ in objects]
+    for number, placeholder in enumerate(placeholders):
+        placeholder.name, placeholder.triple = str(number), machine.triple
     try:
-        engine = llvm.create_mcjit_compiler(placeholder, machine)
+        engine = llvm.create_mcjit_compiler(placeholders[0], machine)
     except RuntimeError as error:
         raise _unsupported_platform_error(error) from error
+    for placeholder in placeholders[1:]:
+        engine.add_module(placeholder)
     # The engine consults its object cache before it compiles a module, and links what the cache returns.
-    engine.set_object_cache(getbuffer_func=lambda _: object_code)
+    engine.set_object_cache(getbuffer_func=lambda placeholder: objects[int(placeholder.name)])
     engine.finalize_object()
     return engine
 

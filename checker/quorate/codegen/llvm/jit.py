@@ -27,6 +27,8 @@ from quorate.host.question import question_digest
 INIT_FUNCTION = "quorate_prepare"
 NO_OPTIMIZE = "QUORATE_NO_OPTIMIZE"
 """The environment variable that skips LLVM's optimizer when set to 1, for test suites with many small models."""
+OPTIMIZER_BYTES_PER_SECOND = 40_000
+"""The approximate speed of the optimizer, in bytes of unoptimized object code."""
 
 
 def backend() -> ModuleType:
@@ -46,13 +48,18 @@ class CompiledModule:
     module defines `INIT_FUNCTION`, that function runs once on load.
     """
 
-    def __init__(self, object_code: bytes, *, quick: bool = False) -> None:
-        """Load `object_code` into this process. Raise InternalError if it is rejected."""
-        self.object_code, self.quick = object_code, quick
-        self._lookup_symbol: Callable[[str], int] = backend().load(object_code)
+    def __init__(self, *objects: bytes, quick: bool = False) -> None:
+        """Load and link object code. Raise InternalError if it is rejected."""
+        self.objects, self.quick = objects, quick
+        self._lookup_symbol: Callable[[str], int] = backend().load(*objects)
         initializer = self._lookup_symbol(INIT_FUNCTION)
         if initializer:
             ctypes.CFUNCTYPE(None)(initializer)()
+
+    @property
+    def optimize_seconds(self) -> float:
+        """An estimate of the CPU time that compiling an optimized version takes, or 0 if this is one."""
+        return sum(map(len, self.objects)) / OPTIMIZER_BYTES_PER_SECOND if self.quick else 0.0
 
     def address(self, name: str) -> int:
         """Return the address of an exported function. Raise InternalError if it does not exist."""
@@ -87,6 +94,13 @@ class ModuleSource:
         """The LLVM IR, which is generated only on a cache miss."""
         return str(self._emit(*self._arguments))
 
+    def units(self) -> Sequence[ModuleSource]:
+        """Return modules that together are equivalent to this one. Unoptimized code is compiled and cached in these."""
+        return [self]
+
+    def prepare(self, code: CompiledModule) -> None:
+        """Complete the loaded code with the data that is not part of the key."""
+
 
 def compile_module(
     source: ModuleSource, cache_dir: Path | None, *, quick: bool = False, unroll: bool = True
@@ -106,13 +120,24 @@ def compile_module(
         return compiled
     quick = quick and compiler.OPTIMIZES
     # Optimized code also satisfies a request for quick code.
-    for is_quick in (False, True) if quick else (False,):
-        cached = _object_entry(source, cache_dir, quick=is_quick, unroll=unroll).read()
-        if cached is not None:
-            return CompiledModule(cached, quick=is_quick)
-    object_code = compiler.object_code(source.text, quick=quick, unroll=unroll)
-    _object_entry(source, cache_dir, quick=quick, unroll=unroll).write(object_code)
-    return CompiledModule(object_code, quick=quick)
+    optimized = _object_entry(source, cache_dir, quick=False, unroll=unroll).read() if quick else None
+    quick = quick and optimized is None
+    # The optimizer needs the whole module, in order to inline calls.
+    units = source.units() if quick else [source]
+    objects = [optimized or _object_code(unit, cache_dir, quick=quick, unroll=unroll) for unit in units]
+    code = CompiledModule(*objects, quick=quick)
+    for unit in units:
+        unit.prepare(code)
+    return code
+
+
+def _object_code(source: ModuleSource, cache_dir: Path | None, *, quick: bool, unroll: bool) -> bytes:
+    entry = _object_entry(source, cache_dir, quick=quick, unroll=unroll)
+    code = entry.read()
+    if code is None:
+        code = backend().object_code(source.text, quick=quick, unroll=unroll)
+        entry.write(code)
+    return code
 
 
 def _object_entry(source: ModuleSource, cache_dir: Path | None, *, quick: bool, unroll: bool) -> CacheEntry:

@@ -34,7 +34,11 @@ def table_initializer(module: Module, name: str, *, attribute: str = "optsize") 
 def emit_module_init(module: Module) -> None:
     """Add the load-time function that calls every table initializer in `module`."""
     b, _ = begin_function(module, INIT_FUNCTION, VOID)
-    for name, function in list(module.functions.items()):
+    call_initializers(b)
+    b.ret_void()
+
+
+def call_initializers(b: LLVMBuilder) -> None:
+    for name, function in list(b.module.functions.items()):
         if name.startswith(_INITIALIZER_PREFIX):
             b.call(function, [])
-    b.ret_void()

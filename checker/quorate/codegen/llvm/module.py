@@ -48,7 +48,10 @@ class BasicBlock:
 
 
 class Function:
-    """An LLVM function under construction: its basic blocks (the entry first) and its stack allocations."""
+    """An LLVM function under construction: its basic blocks (the entry first) and its stack allocations.
+
+    A function without blocks is defined by another module.
+    """
 
     def __init__(self, module: Module, name: str, result: str, parameters: dict[str, str]) -> None:
         self.module, self.name, self.return_type = module, name, result
@@ -62,6 +65,8 @@ class Function:
 
     def __str__(self) -> str:
         arguments = ", ".join(f"{kind} {name}" for kind, name in self.arguments)
+        if not self.blocks:
+            return f"declare {self.return_type} @{self.name}({arguments})"
         linkage = "internal " if self.internal else ""
         lines = [f"define {linkage}{self.return_type} @{self.name}({arguments}) {' '.join(self.attributes)} {{"]
         for block in self.blocks:
@@ -80,6 +85,10 @@ class Module:
         self._arrays: dict[str, int] = {}
         self._declared: dict[str, str] = {}
         self._loop_hints: list[LoopHint] = []
+        self.site_positions: dict[int, int] = {}
+        """The position of each site in the module's table of site numbers (see `quorate.codegen.units`)."""
+        self.is_unit = False
+        """True if the module is linked with others."""
 
     def global_array(self, name: str, length: int) -> Value:
         """Define a zero-initialized internal array of `length` 64-bit words and return its address."""

@@ -42,7 +42,7 @@ class MatchingStepEmitter(ActionEmitter):
     """An emitter of the function `follow_K(job)`, which finds the steps of action K that match an observed event."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
-        super().__init__(module, system, layout, number, CoveragePlan(0, ()), name="follow")
+        super().__init__(module, system, layout, system.actions[number], number, CoveragePlan(0, ()), name="follow")
         self.arg_layout = state_layout(argument_types(self.action))
         self.arguments = self.b.stack_array("i64", 1 + self.arg_layout.words)
 

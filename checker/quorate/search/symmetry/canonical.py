@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS, OPTIMIZER_BYTES_PER_SECOND
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
@@ -63,7 +63,7 @@ class Canonicalizer:
         self._seconds_to_optimization = math.inf
         code = self._compile(quick=quick)
         if code.quick:
-            self._seconds_to_optimization = len(code.object_code) / OPTIMIZER_BYTES_PER_SECOND
+            self._seconds_to_optimization = code.optimize_seconds
         self._canonicalize = code.function("canonical", ctypes.c_int64, [ADDRESS, ctypes.c_int64, ADDRESS])
         self._transpose = code.function("transpose", None, [ADDRESS, ctypes.c_int64])
 

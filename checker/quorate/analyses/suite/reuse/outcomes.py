@@ -11,13 +11,13 @@ from pathlib import Path
 
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.analyses.suite.reuse.loaded_model import loaded_model_digest
 from quorate.data.errors import Exit, QuorateError, Span
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Violated
 from quorate.host.cache import CacheEntry, ResultStore, default_cache_dir
 from quorate.host.question import UndescribableError
 from quorate.language.loading.finder import find_model
+from quorate.language.object_graph import loaded_model_digest
 from quorate.smt.cache_key import z3_version
 
 
@@ -37,11 +37,6 @@ class OutcomeCache:
 
     def __init__(self, store: ResultStore) -> None:
         self.store = store
-        self._digests: dict[type, str | None] = {}
-
-    def __reduce__(self) -> tuple[object, ...]:
-        # A worker loads the models again, possibly after an edit.
-        return OutcomeCache, (self.store,)
 
     def find(self, check: SuiteCheck) -> CheckOutcome | None:
         """Return the outcome of an earlier run of the same check on the same model, or None."""
@@ -56,16 +51,8 @@ class OutcomeCache:
 
     def entry(self, check: SuiteCheck, model: type) -> CacheEntry:
         """Return the entry of a check, whose `model` is given without injected faults."""
-        if not self._applies_to(check):
-            return CacheEntry(None)
-        if model not in self._digests:
-            try:
-                self._digests[model] = loaded_model_digest(model)
-            except UndescribableError:
-                self._digests[model] = None
-        if self._digests[model] is None:
-            return CacheEntry(None)
-        return self.store.entry("outcome", z3_version(), repr(check), self._digests[model])
+        digest = self.store.once(_model_digest, model) if self._applies_to(check) else None
+        return CacheEntry(None) if digest is None else self.store.entry("outcome", z3_version(), repr(check), digest)
 
     def _applies_to(self, check: SuiteCheck) -> bool:
         return self.store.folder is not None and check.expects_to_hold
@@ -83,6 +70,13 @@ class OutcomeCache:
 
     def _failures_entry(self, checks: Sequence[SuiteCheck]) -> CacheEntry:
         return self.store.entry("failures", {str(check.origin.suite.resolve()) for check in checks})
+
+
+def _model_digest(model: type) -> str | None:
+    try:
+        return loaded_model_digest(model)
+    except UndescribableError:
+        return None
 
 
 def is_reusable(outcome: CheckOutcome) -> bool:

@@ -1,6 +1,6 @@
-"""A digest of everything that a loaded model class can reach: its code, its source, and the values of its constants.
+"""Digests of everything that a loaded model can reach: its code, its source, and the values of its constants.
 
-It is computed from live objects, so it covers constants that came from files or the environment. An object whose
+They are computed from live objects, so they cover constants that came from files or the environment. An object whose
 behavior its data may not determine, such as the module `os`, makes the model undescribable.
 """
 
@@ -13,7 +13,7 @@ import functools
 import linecache
 import sys
 import tokenize
-from collections.abc import Iterator
+from collections.abc import Mapping
 from fractions import Fraction
 from types import (
     BuiltinFunctionType,
@@ -48,26 +48,40 @@ IGNORED_ATTRIBUTES = {
     SOURCES_KEY,
 }
 """Python's bookkeeping, and what is derived from the other attributes on first use."""
+Label = tuple[type, str, int]
+"""A class, the name of one of its attributes, and the position of a function among those behind that attribute."""
 
 
 def loaded_model_digest(model: type) -> str:
     """Return a digest that only comments and blank lines leave unchanged. Raises UndescribableError."""
-    return digest("\n".join(_ObjectGraph(model).lines()))
+    graph = ObjectGraph(model)
+    sources = [(path, _without_comments(tuple(linecache.getlines(path)))) for path in sorted(graph.files)]
+    return digest(graph.digest + ascii(sources))
 
 
-class _ObjectGraph:
-    """A breadth-first description of objects, which refer to each other by their order of discovery."""
+class ObjectGraph:
+    """A breadth-first description of the objects that `root` reaches, which refer to each other by their numbers.
 
-    def __init__(self, root: object) -> None:
-        self._objects: list[Any] = [root]
-        self._numbers = {id(root): 0}
-        self._files: set[str] = set()
+    Two graphs with the same `digest` have equivalent `objects` and `spans` at the same positions. A graph extends its
+    `base`, whose objects it does not describe again. It refers to a function with an entry in `labels`, which is keyed
+    by `id`, only by that label. Raises UndescribableError.
+    """
 
-    def lines(self) -> Iterator[str]:
-        for value in self._objects:  # the list grows
-            yield self._refer((type(value), *self._parts(value)))
-        for path in sorted(self._files):
-            yield from (path, _without_comments(tuple(linecache.getlines(path))))
+    def __init__(self, root: object, base: ObjectGraph | None = None, labels: Mapping[int, Label] | None = None) -> None:
+        self.objects: list[Any] = [] if base is None else list(base.objects)
+        self.numbers: dict[int, int] = {} if base is None else dict(base.numbers)
+        self.spans: list[Span] = [] if base is None else list(base.spans)
+        self.files: set[str] = set()
+        self._labels: Mapping[int, Label] = (labels or {}) if base is None else base._labels
+        described = len(self.objects)
+        self.numbers.setdefault(id(root), described)
+        self.objects.append(root)
+        lines = [] if base is None else [base.digest]
+        while described < len(self.objects):
+            value = self.objects[described]
+            lines.append(self._refer((type(value), *self._parts(value))))
+            described += 1
+        self.digest: str = digest("\n".join(lines))
 
     def _refer(self, value: Any) -> str:
         kind = type(value)
@@ -80,13 +94,16 @@ class _ObjectGraph:
         if kind is frozenset:
             return f"set{self._refer(tuple(sorted(value, key=repr)))}"
         if kind is Span:
+            self.spans.append(value)
             return "span"
+        if id(value) in self._labels:
+            return f"method{self._refer(self._labels[id(value)])}"
         if (name := _library_name(value)) is not None:
             return name
-        if id(value) not in self._numbers:
-            self._numbers[id(value)] = len(self._objects)
-            self._objects.append(value)
-        return f"#{self._numbers[id(value)]}"
+        if id(value) not in self.numbers:
+            self.numbers[id(value)] = len(self.objects)
+            self.objects.append(value)
+        return f"#{self.numbers[id(value)]}"
 
     def _parts(self, value: Any) -> tuple[Any, ...]:
         match value:
@@ -96,8 +113,10 @@ class _ObjectGraph:
                 shape = value.co_argcount, value.co_posonlyargcount, value.co_kwonlyargcount, value.co_flags
                 return value.co_code, value.co_consts, value.co_names, value.co_varnames, value.co_freevars, shape
             case type():
-                self._files.add(getattr(sys.modules.get(value.__module__), "__file__", None) or "")
-                return value.__qualname__, value.__bases__, _attributes(value)
+                self.files.add(getattr(sys.modules.get(value.__module__), "__file__", None) or "")
+                # Adding a method changes only the graphs of the functions that use it.
+                kept = (item for item in _attributes(value) if self._labels.get(id(item[1])) != (value, item[0], 0))
+                return value.__qualname__, value.__bases__, tuple(kept)
             case enum.Enum():
                 return value.name, value.value, _attributes(value)
             case staticmethod() | classmethod():
@@ -116,6 +135,7 @@ class _ObjectGraph:
         cells = tuple(closure_values(function).items())
         own = (
             function.__name__,
+            function.__doc__,
             written_code(function),
             function.__defaults__,
             function.__kwdefaults__,
@@ -125,7 +145,7 @@ class _ObjectGraph:
         module = sys.modules.get(scope.get("__name__", ""))
         if module is not None and vars(module) is scope and _is_library(module.__name__):
             return *own, cells
-        self._files.add(function.__code__.co_filename)
+        self.files.add(function.__code__.co_filename)
         names = _global_names(written_code(function))
         if not IMPURE_BUILTINS.isdisjoint(names):
             raise UndescribableError(f"{function.__name__} may read the outside world")
