@@ -83,6 +83,7 @@ def every_optimization(monkeypatch, sweep_eagerly):
     monkeypatch.setattr("quorate.search.symmetry.reduction.SMT_TIME_FRACTION", float("inf"))
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_PERMUTATIONS", 2)
     monkeypatch.setattr("quorate.search.initial_states.MIN_CHOICES_TO_COMPILE", 1)
+    monkeypatch.setattr("quorate.codegen.units.MIN_SITES_TO_SPLIT", 0)
     sweep_eagerly()
     monkeypatch.setattr("quorate.analyses.disk_search.results.MIN_TASK_BLOCKS", 1)
     monkeypatch.setattr("quorate.analyses.disk_search.results.TASKS_PER_LEVEL", 3)

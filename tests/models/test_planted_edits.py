@@ -235,7 +235,7 @@ def test_edit_gets_the_right_answer(edit, run_edited):
 
 @pytest.mark.full
 @pytest.mark.parametrize("edit", EDITS, ids=lambda edit: edit.name)
-def test_a_warm_run_has_the_right_answer_and_the_claims_of_a_fresh_one(edit, run_edited, copy_of, monkeypatch):
+def test_a_warm_run_has_the_right_answer_and_the_results_of_a_fresh_one(edit, run_edited, copy_of, monkeypatch):
     # The cache has the results of the unedited protocol, and of the edits before this one.
     results = copy_of(edit.protocol).parent / "results"
     monkeypatch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: results)
@@ -243,7 +243,10 @@ def test_a_warm_run_has_the_right_answer_and_the_claims_of_a_fresh_one(edit, run
     if "undecided" in edit.answers:
         # Whether the hunt finds these bugs in time depends on the machine, and not on the cache.
         monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
+    monkeypatch.setattr("quorate.codegen.units.MIN_SITES_TO_SPLIT", 0)
     warm = run_edited(edit)
+    monkeypatch.setattr("quorate.codegen.units.MIN_SITES_TO_SPLIT", 1 << 30)
     fresh = run_edited(edit, "--fresh")
     assert (warm["answer"], warm["exit_code"]) == (fresh["answer"], fresh["exit_code"])
-    assert [check["claims"] for check in warm["checks"]] == [check["claims"] for check in fresh["checks"]]
+    for key in ("claims", "states", "digest", "trace"):
+        assert [check[key] for check in warm["checks"]] == [check[key] for check in fresh["checks"]]

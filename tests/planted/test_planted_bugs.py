@@ -3,8 +3,15 @@
 A bug's counterexample shows that it breaks a property. The explanations of the survivors are model-labelled.
 """
 
+from dataclasses import replace
+
 import pytest
 from planting import ANY, BUGS, edited_files, findings, read_edits
+from stored_parts import assert_same_ir
+
+from quorate.analyses.suite.config import read_suite
+from quorate.compiler.build import ModelBuild
+from quorate.host.cache import ResultStore
 
 PROTOCOLS = sorted(path.stem for path in BUGS.glob("*.toml"))
 EDITS = [edit for protocol in PROTOCOLS for edit in read_edits(protocol)]
@@ -40,3 +47,17 @@ def test_every_edit_applies_and_has_one_expectation():
         assert edit.violated != ANY, edit
         assert edit.new != edit.old, edit
         assert edit.new in edited_files(edit)[edit.file], edit
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_each_edit_gets_the_ir_of_an_empty_cache(protocol, tmp_path):
+    edits = read_edits(protocol)
+    project, cache = tmp_path / "project", tmp_path / "cache"
+    for edit in (replace(edits[0], new=edits[0].old), *edits):
+        for name, text in edited_files(edit).items():
+            (project / name).parent.mkdir(parents=True, exist_ok=True)
+            (project / name).write_text(text, encoding="utf-8")
+        suite = read_suite(project / "quorate.toml")
+        model = suite.checks[0].load_instance()
+        assert_same_ir(ModelBuild(model, cache, ResultStore(cache)), model)

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import walk_ir
+from quorate.compiler.ir_walk import once_per_object, walk_ir
 
 SITES_PER_WORD = 32
 
@@ -35,19 +35,23 @@ def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
     """Return one coverage plan per action, followed by one per property."""
     plans, first = [], 0
     action_sites = [
-        [site for kind, site in condition_sites(action.body) if kind != "quantifier" and system.sites[site].is_written]
+        [site for kind, site in _part_sites(action) if kind != "quantifier" and system.sites[site].is_written]
         for action in system.actions
     ]
     # Step invariants are not evaluated on every step, so their coverage is not tracked.
     property_sites = [
-        [site for _, site in condition_sites(prop.condition)] if not prop.is_step_invariant else []
-        for prop in system.properties
+        [site for _, site in _part_sites(prop)] if not prop.is_step_invariant else [] for prop in system.properties
     ]
     for sites in (*action_sites, *property_sites):
         plan = CoveragePlan(first, tuple(dict.fromkeys(sites)))
         plans.append(plan)
         first += plan.words
     return tuple(plans)
+
+
+@once_per_object
+def _part_sites(part: ir.ActionIR | ir.PropertyIR) -> list[tuple[str, int]]:
+    return list(condition_sites(part.body if isinstance(part, ir.ActionIR) else part.condition))
 
 
 def condition_sites(part: Any) -> Iterator[tuple[str, int]]:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import walk_ir
+from quorate.compiler.ir_walk import once_per_object, walk_ir
 from quorate.compiler.never_enabled import static_truth
 
 
+@once_per_object
 def switched_off_prefix(action: ir.ActionIR) -> ir.ActionIR | None:
     """Return the part of an action up to a guard that always stops it, or None if the action may complete.
 

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import weakref
 from collections.abc import Callable, Container, Mapping
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from quorate.compiler import ir
+from quorate.compiler.ir_walk import once_per_object
 from quorate.host.digest import digest
 from quorate.host.question import QuestionDescriber, question_digest
 from quorate.language.types import Type
 
 SITE_FIELDS = ("site", "overflow")
 VARIABLE_FIELDS = {ir.Variable: "index", ir.Target: "variable", ir.ActionIR: "receives"}
-T = TypeVar("T")
 
 
 class CodeDigest(NamedTuple):
@@ -39,7 +38,7 @@ class _Describer(QuestionDescriber):
 
     def _describe_object(self, value: Any) -> str:
         if isinstance(value, Type):
-            return _remembered(value, super()._describe_object)
+            return _type_description(value)
         if type(value).__module__ != ir.__name__:
             return super()._describe_object(value)
         return f"{type(value).__name__}{self.describe(list(self._fields(value).values()))}"
@@ -77,7 +76,7 @@ def system_digest(system: ir.System) -> CodeDigest:
     """Return the digest of a system's variables and code. Each action and property is described only once, however
     many systems contain it. Raises UndescribableError."""
     groups = system.actions, system.properties, system.constraints, *(prop.conditions for prop in system.temporal)
-    parts = [[_remembered(node, _part_digest) for node in group] for group in groups]
+    parts = [[part_digest(node) for node in group] for group in groups]
     sites = [site for group in parts for part in group for site in part.sites]
     positions = {site: position for position, site in enumerate(dict.fromkeys(sites))}
     question = (
@@ -97,7 +96,9 @@ def mapped_sites(node: Any, transform: Callable[[int], object]) -> dict[str, Any
     return {name: transform(fields[name]) for name in SITE_FIELDS if fields.get(name) is not None}
 
 
-def _part_digest(node: ir.ActionIR | ir.PropertyIR) -> CodeDigest:
+@once_per_object
+def part_digest(node: ir.ActionIR | ir.PropertyIR) -> CodeDigest:
+    """Return the digest of an action or property, which is valid among systems with the same variables."""
     describer = _Describer()
     return CodeDigest(describer.digest(node), tuple(describer.sites))
 
@@ -106,13 +107,6 @@ def _site_kind(site: ir.Site) -> str:
     return f"{site.kind} {site.is_written} {site.in_history}"
 
 
-_descriptions: dict[int, Any] = {}
-"""The descriptions of live types and parts, by `id`. They are immutable, but `==` ignores some of their attributes."""
-
-
-def _remembered(value: Any, describe: Callable[[Any], T]) -> T:
-    if id(value) not in _descriptions:
-        _descriptions[id(value)] = describe(value)
-        weakref.finalize(value, _descriptions.pop, id(value), None).atexit = False
-    description: T = _descriptions[id(value)]
-    return description
+@once_per_object
+def _type_description(kind: Type) -> str:
+    return QuestionDescriber().describe(kind)

@@ -4,14 +4,32 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import weakref
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import Any, TypeVar
 
 from quorate.compiler import ir
 from quorate.language.types import Type
 
 # The annotations of dataclass fields that cannot contain IR nodes.
 _LEAF_ANNOTATIONS = ("Type", "int", "int | None", "str", "bool")
+Part = TypeVar("Part")
+Fact = TypeVar("Fact")
+
+
+def once_per_object(compute: Callable[[Part], Fact]) -> Callable[[Part], Fact]:
+    """Memoize a function of an IR node or a type while that lives. `functools.cache` would hash the whole tree, and
+    confuse objects whose differences `==` ignores. The result must not refer to the argument."""
+    known: dict[int, Fact] = {}
+
+    @functools.wraps(compute)
+    def memoized(part: Part) -> Fact:
+        if id(part) not in known:
+            known[id(part)] = compute(part)
+            weakref.finalize(part, known.pop, id(part), None).atexit = False
+        return known[id(part)]
+
+    return memoized
 
 
 def walk_ir(root: Any) -> Iterator[Any]:

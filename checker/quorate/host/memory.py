@@ -153,6 +153,18 @@ class ReservedMemory:
         self._pages.close()
 
 
+def keep_freed_memory() -> None:
+    """Make glibc keep some freed memory. Each z3 context has large tables, whose pages the system would otherwise map
+    and zero again for every query."""
+    trim_threshold, mmap_threshold = -1, -3
+    if sys.platform == "linux":
+        # Another C library may lack the function.
+        with suppress(AttributeError):
+            set_option = ctypes.CDLL(None).mallopt
+            set_option(trim_threshold, 64 << 20)
+            set_option(mmap_threshold, 32 << 20)
+
+
 def zeroed_array(ctype: Any, count: int) -> Any:
     """Return a committed ctypes array whose pages are touched only when written. Raise MemoryError on failure."""
     array_type = ctype * count

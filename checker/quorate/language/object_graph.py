@@ -7,6 +7,7 @@ behavior its data may not determine, such as the module `os`, makes the model un
 from __future__ import annotations
 
 import ast
+import dataclasses
 import dis
 import enum
 import functools
@@ -20,6 +21,7 @@ from types import (
     CodeType,
     FunctionType,
     MappingProxyType,
+    MemberDescriptorType,
     MethodDescriptorType,
     MethodType,
     ModuleType,
@@ -34,9 +36,10 @@ from quorate.language.loading.importer import is_user_file
 from quorate.language.source.bytecode import written_code
 from quorate.language.source.parse_cache import SOURCES_KEY
 from quorate.language.source.scopes import closure_values
+from quorate.language.types.python_classes import is_data_class, is_library_method
 
 PURE_PACKAGES = {
-    *("quorate", "builtins", "__future__", "abc", "ast", "collections", "enum", "fractions"),
+    *("quorate", "builtins", "__future__", "abc", "ast", "collections", "copy", "dataclasses", "enum", "fractions"),
     *("functools", "itertools", "math", "operator", "_operator", "typing"),
 }
 """The packages whose modules, classes and functions are identified by name."""
@@ -67,7 +70,9 @@ class ObjectGraph:
     by `id`, only by that label. Raises UndescribableError.
     """
 
-    def __init__(self, root: object, base: ObjectGraph | None = None, labels: Mapping[int, Label] | None = None) -> None:
+    def __init__(
+        self, root: object, base: ObjectGraph | None = None, labels: Mapping[int, Label] | None = None
+    ) -> None:
         self.objects: list[Any] = [] if base is None else list(base.objects)
         self.numbers: dict[int, int] = {} if base is None else dict(base.numbers)
         self.spans: list[Span] = [] if base is None else list(base.spans)
@@ -115,7 +120,8 @@ class ObjectGraph:
             case type():
                 self.files.add(getattr(sys.modules.get(value.__module__), "__file__", None) or "")
                 # Adding a method changes only the graphs of the functions that use it.
-                kept = (item for item in _attributes(value) if self._labels.get(id(item[1])) != (value, item[0], 0))
+                attributes = _data_class_attributes(value) if is_data_class(value) else _attributes(value)
+                kept = (item for item in attributes if self._labels.get(id(item[1])) != (value, item[0], 0))
                 return value.__qualname__, value.__bases__, tuple(kept)
             case enum.Enum():
                 return value.name, value.value, _attributes(value)
@@ -184,6 +190,30 @@ def _attributes(owner: Any) -> tuple[tuple[str, Any], ...]:
         for name, value in attributes.items()
         if name not in IGNORED_ATTRIBUTES and not _is_memo(type(owner), name)
     )
+
+
+def _data_class_attributes(cls: type) -> tuple[tuple[str, Any], ...]:
+    """Return the attributes of a dataclass or NamedTuple, with its options in place of what Python derives from them.
+
+    The types of its fields matter only in the declaration that a model makes of the class.
+    """
+    attributes = dict(_attributes(cls))
+    for name, member in attributes.items():
+        is_accessor = type(member) is MemberDescriptorType or type(member).__name__ == "_tuplegetter"
+        if is_accessor or name == "__doc__" or (name.startswith("_") and is_library_method(member)):
+            attributes[name] = None
+    if "__dataclass_fields__" in attributes:
+        attributes["__dataclass_params__"] = repr(attributes["__dataclass_params__"])
+        attributes["__dataclass_fields__"] = tuple(map(_field_options, attributes["__dataclass_fields__"].values()))
+    return tuple(attributes.items())
+
+
+def _field_options(field: Any) -> tuple[Any, ...]:
+    defaults = tuple(
+        () if value is dataclasses.MISSING else (value,) for value in (field.default, field.default_factory)
+    )
+    flags = field.init, field.repr, field.hash, field.compare, field.kw_only is True
+    return field.name, repr(field._field_type), defaults, flags, dict(field.metadata)
 
 
 def _is_memo(cls: type, name: str) -> bool:

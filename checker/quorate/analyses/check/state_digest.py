@@ -20,6 +20,7 @@ from quorate.codegen.packing.layout import state_layout
 from quorate.language.types import Type
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.signatures_codegen import SignatureEmitter
+from quorate.search.symmetry.word_memo_codegen import MemoizedSignatures
 
 SAMPLE_STATES = 2_000
 """The number of states on which the unoptimized code is timed."""
@@ -57,10 +58,11 @@ def _emit_digest(module: Module, variables: tuple[tuple[str, Type], ...]) -> Non
     layout = state_layout(variables)
     kinds = dict.fromkeys(node for _, kind in variables for node in symmetric_node_types(kind))
     hasher = SignatureEmitter(b, variables, layout, {kind: b.stack_array(I64, kind.cardinality) for kind in kinds})
+    signatures = MemoizedSignatures(hasher)
     total = b.variable(I64, i64(0))
     with b.for_range(i64(0), end) as index:
         state = b.gep(states, b.mul(index, i64(layout.words)))
-        hasher.emit_signatures(state)
+        signatures.emit_signatures(state)
         hasher.labels = hasher.signatures
         size = b.variable(I64, i64(1))
         with b.if_(b.icmp_unsigned("!=", b.ptrtoint(sizes, I64), i64(0))):

@@ -60,6 +60,8 @@ class Query:
     is_exact: bool = False
     spare: tuple[int, ...] = ()
     """Further hypotheses for a step that the others did not prove, which the solver adds one at a time."""
+    may_be_implied: bool = True
+    """False if the solver has already failed to derive the goal of a step from the hypotheses in the same state."""
 
     @property
     def effort(self) -> float:

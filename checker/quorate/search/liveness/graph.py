@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
@@ -74,12 +74,13 @@ class TransitionGraph:
         self.resolve = edge_kernel.resolve
         self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)
         self.live: ByteArray = np.zeros(self.state_count, np.uint8)
-        self._allocate_edges(self._max_edges(edge_kernel))
-        self.edge_count = self._list_edges(edge_kernel, self._resolve_targets)
+        self._allocate_edges(self._expected_edges())
+        self.edge_count = self._list_edges(edge_kernel)
         self.marks: ByteArray = np.zeros(self.state_count, np.uint8)
         self.scc_ids: StateIds = np.empty(self.state_count, np.uint32)
 
-    def _max_edges(self, code: EdgeKernel) -> int:
+    def _expected_edges(self) -> int:
+        """Return an upper bound on the number of edges."""
         return sum(self.search.stats.generated) + sum(self.search.stats.cuts)
 
     def _allocate_edges(self, count: int) -> None:
@@ -93,9 +94,8 @@ class TransitionGraph:
         if limit is not None and self.search.memory_bytes + size > limit:
             raise StopAtLimit(LimitReached("memory", limit, "graph"))
 
-    def _list_edges(self, code: EdgeKernel, consume: Callable[[int, int], None]) -> int:
-        """Fill `offsets` and `live`, and return the number of edges. `consume` is called with the size and the first
-        edge index of each batch of successors in the search's scratch batch."""
+    def _list_edges(self, code: EdgeKernel) -> int:
+        """Fill the arrays of the graph, and return the number of edges."""
         search, done = self.search, 0
         job = (ctypes.c_uint64 * Job.CELLS)()
         for cell in (Job.STORE, Job.PRUNED, Job.DROPPED, Job.CAPACITY):
@@ -120,7 +120,7 @@ class TransitionGraph:
                     raise InternalError(
                         "a step that succeeded in the search failed while the graph was built", hint=BUG_REPORT_HINT
                     )
-                consume(job[Job.FILLED], done)
+                self._resolve_targets(job[Job.FILLED], done)
                 done += job[Job.FILLED]
                 job[Job.FILLED], job[Job.EDGE_BASE] = 0, done
         self.offsets[expanded + 1 :] = done
@@ -128,6 +128,7 @@ class TransitionGraph:
         return done
 
     def _resolve_targets(self, pending: int, done: int) -> None:
+        """Append the `pending` edges in the search's scratch batch to the `done` ones."""
         store, search = self.search.store, self.search
         missing = self.resolve(
             store.states_address,

@@ -77,6 +77,8 @@ class GraphKernel:
         a fair cycle, that part stays INSIDE for another round. Returns the number of such components.
     `propagate(offsets, targets, marks, low, order, ordered)`
         Copies REACHES_GOAL and REACHES_UNKNOWN from each state to all states that can reach it.
+    `drop_forced(offsets, targets, labels, groups, low, states, count)`
+        Clears the byte in `states` of each state that has an edge of a fairness group, but none within its component.
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
@@ -88,6 +90,7 @@ class GraphKernel:
         fair_types = [*[ADDRESS] * 6, int64, ADDRESS, ADDRESS, int64, ADDRESS, ADDRESS, int64]
         self.mark_fair: Callable[..., int] = code.function("mark_fair", int64, fair_types)
         self.propagate: Callable[..., None] = code.function("propagate", None, [ADDRESS] * 5 + [int64])
+        self.drop_forced: Callable[..., None] = code.function("drop_forced", None, [ADDRESS] * 6 + [int64])
 
 
 def _build_module() -> Module:
@@ -96,6 +99,7 @@ def _build_module() -> Module:
     _emit_find_sccs(module)
     _FairSccEmitter(module).emit()
     _emit_propagate_marks(module)
+    _emit_drop_forced(module)
     return module
 
 
@@ -435,3 +439,20 @@ class _FairSccEmitter:
                     with b.if_(b.and_(strong, self.is_starved(group))):
                         self.remove_state(state, i64(0))
                         b.branch(done)
+
+
+def _emit_drop_forced(module: Module) -> None:
+    arrays = dict.fromkeys(("offsets", "targets", "labels", "groups", "low", "states"), POINTER)
+    b, (offsets, targets, labels, groups, low, states, count) = begin_function(
+        module, "drop_forced", VOID, **arrays, count=I64
+    )
+    with b.for_range(0, count) as state, b.region("decided") as decided:
+        b.branch_if(b.icmp_unsigned("==", b.load_zext(states, state, I8), i64(0)), decided)
+        fair_groups = b.variable(I64, i64(0))
+        with for_each_edge(b, offsets, state) as edge:
+            target = b.load_zext(targets, edge, I32)
+            with b.if_(b.icmp_unsigned("!=", target, i64(NO_TARGET))):
+                b.branch_if(b.icmp_unsigned("==", b.load_at(low, target, I32), b.load_at(low, state, I32)), decided)
+            fair_groups.set(b.or_(fair_groups.get(), b.load_zext(groups, b.load_zext(labels, edge, I16), I16)))
+        _store_truncated(b, states, state, b.zext(b.icmp_unsigned("==", fair_groups.get(), i64(0)), I64), I8)
+    b.ret_void()

@@ -12,8 +12,7 @@ from numpy.typing import NDArray
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.edge_permutations import EdgePermutations, label_swaps, sorting_swaps
-from quorate.search.liveness.edges_codegen import EdgeKernel
-from quorate.search.liveness.graph import EDGE_BYTES, StateMask, TransitionGraph
+from quorate.search.liveness.graph import EDGE_BYTES, STATE_BYTES, StateMask, TransitionGraph
 from quorate.search.liveness.lasso import Lasso
 from quorate.search.symmetry.canonical import Canonicalizer
 
@@ -36,19 +35,28 @@ class QuotientGraph(TransitionGraph):
         self.identity = np.arange(len(self.positions), dtype=np.uint8)
         self.known_orders = {self.identity.tobytes(): 0}
         super().__init__(search, label_args, cache_dir)
+        self.label_swaps = label_swaps(self.system, self.label_ranges, nodes)
         orders = np.frombuffer(b"".join(self.known_orders), np.uint8).reshape(-1, len(self.identity))
         self.permutations: EdgePermutations = EdgePermutations(self.permutation_ids, orders, self.label_swaps)
 
-    def _max_edges(self, code: EdgeKernel) -> int:
-        """Count the edges by listing them, because the search weights its counts by orbit size."""
-        self.label_swaps = label_swaps(self.system, self.label_ranges, self.canonicalizer.nodes)
-        return self._list_edges(code, lambda _count, _first: None)
+    def _expected_edges(self) -> int:
+        """Return an estimate, because the search weights its counts by orbit size."""
+        return super()._expected_edges() * self.state_count // max(1, sum(self.search.levels))
+
+    def _grow_edges(self, needed: int) -> None:
+        count = needed + needed // 16
+        self.reserve(self.edge_bytes * count + STATE_BYTES * self.state_count)
+        for array in (self.targets, self.labels, self.permutation_ids):
+            # No view of the array exists yet, and resizing in place need not copy it.
+            array.resize(count, refcheck=False)
 
     def _allocate_edges(self, count: int) -> None:
         super()._allocate_edges(count)
         self.permutation_ids = np.zeros(count, np.uint32)
 
     def _resolve_targets(self, pending: int, done: int) -> None:
+        if done + pending > len(self.targets):
+            self._grow_edges(done + pending)
         batch = self.search.expander.scratch_batch
         successors = np.frombuffer(memoryview(batch.buffer), np.uint64, pending * batch.words).reshape(-1, batch.words)
         # A pruned step has the sign bit set in its origin, and no successor.

@@ -21,6 +21,7 @@ from quorate.search.liveness.graph import (
     GraphBfs,
     StateMask,
     TransitionGraph,
+    array_addresses,
 )
 
 SUBGRAPH_EDGE_BYTES = 48
@@ -38,24 +39,22 @@ def find_fair_orbits(
     no_fairness = FairnessTable(np.zeros_like(fairness.groups), np.zeros(1, np.uint8))
     while True:
         candidates = graph.find_fair_states(inside, no_fairness, acceptance, required)
-        inside = candidates & ~_forced_to_leave(graph, candidates, fairness)
+        inside = _without_forced_states(graph, candidates, fairness)
         for threads in thread_graphs(graph, inside.copy(), fairness):
             if graph.search.interrupted():
                 raise KeyboardInterrupt
             inside[threads.starved_states()] = False
-        if np.array_equal(inside, candidates):
+        if not inside.any() or np.array_equal(inside, candidates):
             return inside
 
 
-def _forced_to_leave(graph: TransitionGraph, states: StateMask, fairness: FairnessTable) -> StateMask:
-    """Return the states that have a fair step but no edge within their component. This settles most states of most
-    models before any thread graph is built."""
-    graph.reserve(graph.memory_bytes + 16 * graph.edge_count)
-    sources = graph.edge_sources(np.uint32)
-    is_forced = np.zeros(graph.state_count, bool)
-    is_forced[sources[(fairness.groups != 0)[graph.labels[: graph.edge_count]]]] = True
-    is_forced[sources[_is_inner_edge(graph, states, sources, graph.targets[: graph.edge_count])]] = False
-    return is_forced
+def _without_forced_states(graph: TransitionGraph, states: StateMask, fairness: FairnessTable) -> StateMask:
+    """Return the `states`, which are whole components, except those that have a fair step but no edge within their
+    component. This settles most states of most models before any thread graph is built."""
+    remaining = states.copy()
+    arrays = array_addresses(graph.offsets, graph.targets, graph.labels, fairness.groups, graph.scc_ids, remaining)
+    graph.code.drop_forced(*arrays, graph.state_count)
+    return remaining
 
 
 def _is_inner_edge(

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from typing import Any
 
 from quorate.analyses.prove.induction import SolverPool
@@ -20,6 +21,9 @@ from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
 from quorate.smt.cache_key import z3_version
 from quorate.smt.terms import to_z3_bool
+
+ANY_STATE = "any state"
+"""The subject of the queries that involve no action."""
 
 
 class ProofDigests:
@@ -62,13 +66,14 @@ class ReusingPool:
         self._changed: set[str] = set()
 
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
-        unknown = []
+        unknown = {}
         for query in queries:
             if (answer := self._find(query)) is None:
-                unknown.append(query)
+                unknown[replace(query, may_be_implied=self._may_be_implied(query))] = query
             else:
                 yield query, answer
-        for query, answer in self._pool.answers(unknown, stopped):
+        for asked, answer in self._pool.answers(list(unknown), stopped):
+            query = unknown[asked]
             self._record(query, answer)
             yield query, answer
 
@@ -77,7 +82,7 @@ class ReusingPool:
             self._entry(subject).write_json(self._tables[subject])
 
     def _find(self, query: Query) -> QueryAnswer | None:
-        table = self._table(query)
+        table = self._table(self._subject(query))
         offered = {self._digests.properties[number]: number for number in (*query.hypotheses, *query.spare)}
         answers = (*table.get(self._question(query), ()), *(table.get(self._whole_question(query)) or ()))
         for names, clauses, is_implication in answers:
@@ -91,9 +96,17 @@ class ReusingPool:
             return QueryAnswer("unknown", 0.0, why=StepLimitReached())
         return None
 
+    def _may_be_implied(self, query: Query) -> bool:
+        """Return False if the same goal and hypotheses needed a proof for another action. Trying to do without one
+        costs as much as most proofs, and does not depend on the action."""
+        return query.kind != "step" or self._whole_question(query) not in self._table(ANY_STATE)
+
     def _record(self, query: Query, answer: QueryAnswer) -> None:
-        table = self._table(query)
+        table = self._table(self._subject(query))
         if answer.status == "yes":
+            if query.kind == "step" and not answer.is_implication and self._may_be_implied(query):
+                self._table(ANY_STATE)[self._whole_question(query)] = None
+                self._changed.add(ANY_STATE)
             names = [self._digests.properties[number] for number in answer.core if number >= 0]
             clauses = [number for number in answer.core if number < 0]
             # A constraint in the core narrows the claim, and other hypotheses might make it unnecessary.
@@ -116,10 +129,9 @@ class ReusingPool:
     def _subject(self, query: Query) -> str:
         if query.kind == "first":
             return self._digests.start
-        return self._digests.actions[query.action] if query.action >= 0 else "any state"
+        return self._digests.actions[query.action] if query.action >= 0 else ANY_STATE
 
-    def _table(self, query: Query) -> dict[str, Any]:
-        subject = self._subject(query)
+    def _table(self, subject: str) -> dict[str, Any]:
         if subject not in self._tables:
             self._tables[subject] = self._entry(subject).read_json() or {}
         return self._tables[subject]

@@ -23,6 +23,7 @@ from quorate.analyses.prove.queries import Query, QueryAnswer, solver_limit, unk
 from quorate.compiler.build import ModelBuild
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp, StepLimitReached
+from quorate.host.memory import keep_freed_memory
 from quorate.language.properties.base import Property
 from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
@@ -61,6 +62,7 @@ class ParameterizedSolver(ModelFormulas):
 
     def __init__(self, build: ModelBuild, properties: Sequence[Property], free: Sequence[str]) -> None:
         super().__init__(build, properties, free)
+        keep_freed_memory()
         self.selector = HypothesisSelector(build, self.properties)
         self.max_seconds: float | None = None
         """A cap on the seconds that are converted to a resource limit, in place of one that follows the query time."""
@@ -120,7 +122,7 @@ class ParameterizedSolver(ModelFormulas):
         """Check whether a property holds after a step from any state that satisfies the hypotheses."""
         assumed = {n: self.hypothesis(n) for n in query.hypotheses}
         is_step_invariant = self.properties[query.goal].is_step_invariant
-        if not is_step_invariant:
+        if not is_step_invariant and query.may_be_implied:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":
                 return dataclasses.replace(implied, is_implication=True)
