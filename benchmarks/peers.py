@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from measuring import BY_HAND, HERE, again, command, processor_seconds
+from raft_full import LARGE, search
 
 TURNS, TURNS_OF_SPIN = 5, 2
 
@@ -59,6 +60,24 @@ def row(name: str, folder: Path) -> list[str]:
     return [f"`{BY_HAND[name].model}`", f"{states['distinct']:,}", f"{own:.2f}", *speedups]
 
 
+def row_of_raft_full(folder: Path) -> list[str]:
+    """Do the same for `raft-full`, whose program also uses symmetry reduction."""
+    by_hand = compiled_by_hand("raft_full", folder)
+    seconds = defaultdict[str, list[float]](list)
+    for _ in range(TURNS):
+        run = search("raft-full", LARGE, folder)
+        seconds["with symmetry"].append(run.search)
+        if by_hand:
+            spent, output = again(partial(processor_seconds, by_hand))
+            assert output.split() == [str(run.report["symmetry"]["kept"]), str(run.report["states"]["distinct"])], (
+                output
+            )
+            seconds["C++"].append(spent)
+    own = min(seconds["with symmetry"])
+    speedup = _speedup(min(seconds["C++"], default=None), own)
+    return ["`raft-full`", f"{run.report['states']['distinct']:,}", f"{own:.2f}", "–", "–", speedup, "–"]
+
+
 def _speedup(theirs: float | None, ours: float) -> str:
     if theirs is None:
         return "–"
@@ -73,6 +92,8 @@ def main() -> None:
     for name in BY_HAND:
         with tempfile.TemporaryDirectory() as folder:
             print(f"| {' | '.join(row(name, Path(folder)))} |", flush=True)
+    with tempfile.TemporaryDirectory() as folder:
+        print(f"| {' | '.join(row_of_raft_full(Path(folder)))} |")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """The comparison of IR that comes from the cache with IR that is lowered afresh."""
 
 from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_digest import system_digest
 from quorate.host.question import question_digest
 
 
@@ -14,4 +15,5 @@ def assert_same_ir(stored, model):
     ours, theirs = search_system(stored), search_system(ModelBuild(model))
     assert ours == theirs
     assert question_digest(ours) == question_digest(theirs)
+    assert system_digest(ours) == system_digest(theirs)
     assert [site.span for site in ours.sites] == [site.span for site in theirs.sites]

@@ -10,8 +10,9 @@ from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import StateScanEmitter
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import CompiledModule, compile_module
-from quorate.codegen.llvm.module import I8, POINTER, Module
+from quorate.codegen.llvm.module import I1, I8, I64, POINTER, Module
 from quorate.codegen.packing.layout import StateLayout, state_layout
+from quorate.codegen.property_memo import MEMO_INDEX_BITS, PropertyMemo
 from quorate.codegen.units import SystemSource
 from quorate.compiler import ir
 
@@ -21,10 +22,17 @@ class BatchPredicateEmitter(StateScanEmitter):
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: CoveragePlan) -> None:
         super().__init__(module, system, layout, number, plan, "values")
+        self.memo = PropertyMemo.for_property(self.b, system, layout, self.property)
+        self.memoized_values = self.b.stack_array(I64, 1 << MEMO_INDEX_BITS)
 
     def visit_state(self) -> None:
         b = self.b
-        holds = self.ctx.emit(self.property.condition)
+        if self.memo is None:
+            holds = self.ctx.emit(self.property.condition)
+        else:
+            with self.memo.if_unseen(self.state) as slot:
+                b.store_at(self.memoized_values, slot, b.zext(self.ctx.emit(self.property.condition), I64))
+            holds = b.trunc(b.load_at(self.memoized_values, slot), I1)
         target = b.load_at(self.job, int(Job.BUFFER), POINTER)
         b.store(b.zext(holds, I8), b.gep(target, b.sub(self.current.get(), self.load_job(Job.FIRST)), I8))
 

@@ -82,14 +82,17 @@ class PropertyMemo:
         return cls(b, masks) if reads_few_bits and has_spare_bit and len([*walk_ir(prop)]) >= MIN_MEMO_NODES else None
 
     @contextmanager
-    def if_unseen(self, state: Value) -> Iterator[None]:
-        """Emit the `with` body so that it runs only if the key of `state` is not in the table, and insert the key."""
+    def if_unseen(self, state: Value) -> Iterator[Value]:
+        """Emit the `with` body so that it runs only if the key of `state` is not in the table, and insert the key.
+        Yield the number of the key's cell."""
         b = self.b
         key = [b.and_(b.load_at(state, word), i64(bits)) for word, bits in self.masks.items()]
-        cell, different = b.gep(self.table, b.mul(emit_table_hash(b, key, MEMO_INDEX_BITS), i64(len(key)))), i64(0)
+        slot = emit_table_hash(b, key, MEMO_INDEX_BITS)
+        cell = b.gep(self.table, b.mul(slot, i64(len(key))))
+        different = i64(0)
         for index, word in enumerate(key):
             different = b.or_(different, b.xor(word, b.load_at(cell, index)))
         with b.if_(b.icmp_unsigned("!=", different, i64(0)), likely=False):
             for index, word in enumerate(key):
                 b.store_at(cell, index, word)
-            yield
+            yield slot

@@ -153,7 +153,7 @@ class _KeyExtractor:
                 and can_speculate(container)
             ):
                 unfiltered = ir.Loop(loop.slot, loop.domain, (), ())
-                members = ir.Fold(SetType(kind), "set", (unfiltered,), ir.Local(kind, loop.slot), None, 0)
+                members = ir.Fold(SetType(kind), "set", (unfiltered,), ir.Local(kind, loop.slot), None, ir.NO_SITE)
                 self.inner.append(kind)
                 self.bound_slots[loop.slot] = -len(self.inner)
                 conditions = tuple(map(self.rewrite, loop.conditions))

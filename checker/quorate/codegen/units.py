@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource
-from quorate.codegen.llvm.module import POINTER, VOID, Module, Value
+from quorate.codegen.llvm.module import POINTER, VOID, Module, Value, i64
 from quorate.compiler import ir
 from quorate.compiler.dead_code import switched_off_prefix
 from quorate.compiler.ir_digest import CodeDigest, system_digest
@@ -87,6 +87,8 @@ class SystemSource(ModuleSource):
 
 def load_site(b: LLVMBuilder, site: int) -> Value:
     """Emit the number of a site, in the module of a `SystemSource`."""
+    if site == ir.NO_SITE:
+        return i64(0)
     return b.load_at(Value(POINTER, f"@{_SITE_TABLE}"), b.module.site_positions[site])
 
 

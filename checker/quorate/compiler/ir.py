@@ -17,6 +17,9 @@ from quorate.data.property_kinds import KindPredicates, PropertyKind
 from quorate.language.params import Expression
 from quorate.language.types import Type
 
+NO_SITE = -1
+"""The site of a compiler-generated operation that cannot fail."""
+
 
 @dataclass(frozen=True)
 class Const:

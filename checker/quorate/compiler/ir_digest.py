@@ -90,10 +90,14 @@ def system_digest(system: ir.System) -> CodeDigest:
 
 def mapped_sites(node: Any, transform: Callable[[int], object]) -> dict[str, Any]:
     """Return the fields of an IR node that contain site numbers, with `transform` applied to those numbers."""
+
+    def mapped(site: int) -> object:
+        return site if site == ir.NO_SITE else transform(site)
+
     if type(node) is ir.Target:
-        return {"path": tuple(step if isinstance(step, str) else (step[0], transform(step[1])) for step in node.path)}
+        return {"path": tuple(step if isinstance(step, str) else (step[0], mapped(step[1])) for step in node.path)}
     fields = vars(node)
-    return {name: transform(fields[name]) for name in SITE_FIELDS if fields.get(name) is not None}
+    return {name: mapped(fields[name]) for name in SITE_FIELDS if fields.get(name) is not None}
 
 
 @once_per_object

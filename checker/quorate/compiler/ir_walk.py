@@ -6,7 +6,7 @@ import dataclasses
 import functools
 import weakref
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar
 
 from quorate.compiler import ir
 from quorate.language.types import Type
@@ -17,19 +17,22 @@ Part = TypeVar("Part")
 Fact = TypeVar("Fact")
 
 
-def once_per_object(compute: Callable[[Part], Fact]) -> Callable[[Part], Fact]:
+class once_per_object(Generic[Part, Fact]):  # noqa: N801 - a decorator
     """Memoize a function of an IR node or a type while that lives. `functools.cache` would hash the whole tree, and
     confuse objects whose differences `==` ignores. The result must not refer to the argument."""
-    known: dict[int, Fact] = {}
 
-    @functools.wraps(compute)
-    def memoized(part: Part) -> Fact:
-        if id(part) not in known:
-            known[id(part)] = compute(part)
-            weakref.finalize(part, known.pop, id(part), None).atexit = False
-        return known[id(part)]
+    def __init__(self, compute: Callable[[Part], Fact]) -> None:
+        self._compute = compute
+        self._known: dict[int, Fact] = {}
 
-    return memoized
+    def __call__(self, part: Part) -> Fact:
+        if id(part) not in self._known:
+            self.remember(part, self._compute(part))
+        return self._known[id(part)]
+
+    def remember(self, part: Part, fact: Fact) -> None:
+        self._known[id(part)] = fact
+        weakref.finalize(part, self._known.pop, id(part), None).atexit = False
 
 
 def walk_ir(root: Any) -> Iterator[Any]:
@@ -103,12 +106,12 @@ def inline_locals(node: Any, values: dict[int, Any]) -> Any:
 
 
 def map_children(node: Any, transform: Callable[[Any], Any], *, keep_sites: bool = True) -> Any:
-    """Copy a node, applying `transform` to each child in order. Site indices are reset to 0 unless `keep_sites`."""
+    """Copy a node, applying `transform` to each child in order. Sites become `NO_SITE` unless `keep_sites`."""
     if isinstance(node, tuple):
         return tuple(map(transform, node))
     changed = {name: transform(getattr(node, name)) for name in reversed(_child_fields(node.__class__) or ())}
     if not keep_sites:
-        changed |= {name: 0 for name in ("site", "overflow") if hasattr(node, name)}
+        changed |= {name: ir.NO_SITE for name in ("site", "overflow") if hasattr(node, name)}
     return dataclasses.replace(node, **changed)
 
 

@@ -50,7 +50,7 @@ class _LoopExits:
 
     def in_any_iteration(self, loop: ir.For) -> ir.Expr:
         clause = ir.Loop(loop.slot, loop.domain, (), ())
-        return ir.Fold(BoolType(), "any", (clause,), self._in_rest(loop.body, loop.label), None, 0)
+        return ir.Fold(BoolType(), "any", (clause,), self._in_rest(loop.body, loop.label), None, ir.NO_SITE)
 
     def _in_rest(self, body: Statements, next_iteration: int) -> ir.Expr:
         constants = tuple(itertools.takewhile(_assigns_literal, body))

@@ -19,16 +19,16 @@ from types import FunctionType
 from typing import Any, NamedTuple
 
 from quorate.compiler import ir
-from quorate.compiler.ir_digest import mapped_sites
+from quorate.compiler.ir_digest import mapped_sites, part_digest
 from quorate.compiler.lowering.scope import LoweredPart, SharedScope
 from quorate.data.errors import Span
 from quorate.host.cache import ResultStore
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
-from quorate.language.call_graph import definition_tree, is_library_function, named_functions, tree_nodes
-from quorate.language.members import member_functions
+from quorate.language.call_graph import definition_tree, named_functions, tree_nodes
 from quorate.language.model import Model
-from quorate.language.object_graph import Label, ObjectGraph
+from quorate.language.object_graph import ObjectGraph
+from quorate.language.source.scopes import is_local
 from quorate.language.transform.generated_functions import generated_tree
 
 
@@ -46,21 +46,18 @@ class _ClassCode:
 
     def __init__(self, model: type[Model]) -> None:
         self._model = model
-        self._labels: dict[int, Label] = {}
-        for owner in model._declaring_classes():
-            for name, member in vars(owner).items():
-                # Python calls a special method without its name appearing in the caller.
-                for position, function in enumerate(() if name.startswith("__") else member_functions(member)):
-                    if isinstance(function, FunctionType) and not is_library_function(function):
-                        self._labels.setdefault(id(function), (owner, name, position))
-        self.frame = ObjectGraph(model, labels=self._labels)
+        self.frame = ObjectGraph(model, skips_methods=True)
         self._definitions: dict[FunctionType, _Definition] = {}
         self._closures: dict[object, list[_Definition]] = {}
 
     def closure(self, root: object) -> list[_Definition]:
         """Return the user's functions that `root` may run, including itself. Raises UndescribableError."""
         if root not in self._closures:
-            self._closures[root] = list(map(self._definition, named_functions(self._model, [root])))
+            definitions = [self._definition(function) for function in named_functions(self._model, [root])]
+            by_digest = {definition.digest: definition for definition in definitions}
+            if len(by_digest) < len(definitions):
+                raise UndescribableError("the lines of two equal functions could be confused")
+            self._closures[root] = [by_digest[key] for key in sorted(by_digest)]
         return self._closures[root]
 
     def _definition(self, function: FunctionType) -> _Definition:
@@ -70,14 +67,26 @@ class _ClassCode:
                 raise UndescribableError(f"{function.__name__} has no source")
             path = function.__code__.co_filename
             lines = range(tree.lineno, (tree.end_lineno or tree.lineno) + 1)
-            text = linecache.getlines(path)[lines.start - 1 : lines.stop - 1]
-            positions = [] if generated_tree(function) is None else _relative_positions(tree)
-            label = ObjectGraph((function,), self.frame).digest if id(function) in self._labels else ""
-            code = ObjectGraph(function, self.frame).digest
-            self._definitions[function] = _Definition(
-                function, digest(ascii((label, code, text, positions))), path, lines
+            question = (
+                function.__qualname__,
+                ObjectGraph(function, self.frame).digest,
+                # Here a method appears as its label.
+                ObjectGraph((function, _mentioned_globals(function, tree)), self.frame).digest,
+                linecache.getlines(path)[lines.start - 1 : lines.stop - 1],
+                [] if generated_tree(function) is None else _relative_positions(tree),
             )
+            self._definitions[function] = _Definition(function, digest(ascii(question)), path, lines)
         return self._definitions[function]
+
+
+def _mentioned_globals(function: FunctionType, tree: ast.FunctionDef) -> dict[str, object]:
+    """Return the globals that a body mentions. The compiler also reads dead code, which the bytecode omits."""
+    nodes = [node for statement in tree.body for node in tree_nodes(statement)]
+    annotations = (annotation for node in nodes if (annotation := getattr(node, "annotation", None)) is not None)
+    in_annotations = {id(node) for annotation in annotations for node in tree_nodes(annotation)}
+    names = {node.id for node in nodes if isinstance(node, ast.Name) and id(node) not in in_annotations}
+    defined = (name for name in sorted(names) if not is_local(function, name) and name in function.__globals__)
+    return {name: function.__globals__[name] for name in defined}
 
 
 def _relative_positions(tree: ast.FunctionDef) -> list[tuple[int, ...]]:
@@ -141,7 +150,7 @@ class StoredIR:
         # The compiler also reads functions that it derives, such as the guard in `enabled`.
         is_covered = shared.sources.read <= {definition.function for definition in closure}
         if is_covered and not stored.part.errors and self._resolver.generalization == generalization:
-            with suppress(UndescribableError, pickle.PicklingError, RecursionError):
+            with suppress(TypeError, pickle.PicklingError, RecursionError):
                 entry.write(_PartPickler(self._frame, closure).serialize(stored))
         return stored.part
 
@@ -160,11 +169,13 @@ def _lower_and_record(
 
 
 def _restore(shared: SharedScope, unpickler: _PartUnpickler) -> LoweredPart:
-    stored: _StoredPart = unpickler.load()
+    stored: _StoredPart
+    stored, code = unpickler.load()
     if offset := len(shared.sites) - stored.first_site:
         # Nothing else refers to these nodes yet, so they can still change.
         for node in unpickler.load():
             vars(node).update(mapped_sites(node, offset.__add__))
+    part_digest.remember(stored.part.node, code._replace(sites=tuple(map(offset.__add__, code.sites))))
     shared.sites += stored.sites
     shared.verified_history |= stored.verified_history
     return stored.part
@@ -183,8 +194,13 @@ class _PartPickler(pickle.Pickler):
         self._nodes_with_sites: list[object] = []
 
     def serialize(self, stored: _StoredPart) -> bytes:
-        """Return the pickles of a part and of its nodes with site numbers. Raises UndescribableError."""
-        self.dump(stored)
+        """Return the pickles of a part with its digest, and of its nodes that have site numbers. Raises
+        UndescribableError."""
+        code = part_digest(stored.part.node)
+        self.dump((stored, code))
+        own_sites = range(stored.first_site, stored.first_site + len(stored.sites))
+        if any(site not in own_sites for site in code.sites):
+            raise UndescribableError("a part refers to a site of another")
         self.dump(self._nodes_with_sites)
         return self._output.getvalue()
 

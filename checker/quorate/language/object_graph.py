@@ -11,10 +11,11 @@ import dataclasses
 import dis
 import enum
 import functools
+import itertools
 import linecache
 import sys
 import tokenize
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from fractions import Fraction
 from types import (
     BuiltinFunctionType,
@@ -32,7 +33,9 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
+from quorate.language.call_graph import is_library_function
 from quorate.language.loading.importer import is_user_file
+from quorate.language.members import member_functions
 from quorate.language.source.bytecode import written_code
 from quorate.language.source.parse_cache import SOURCES_KEY
 from quorate.language.source.scopes import closure_values
@@ -66,27 +69,41 @@ class ObjectGraph:
     """A breadth-first description of the objects that `root` reaches, which refer to each other by their numbers.
 
     Two graphs with the same `digest` have equivalent `objects` and `spans` at the same positions. A graph extends its
-    `base`, whose objects it does not describe again. It refers to a function with an entry in `labels`, which is keyed
-    by `id`, only by that label. Raises UndescribableError.
+    `base`, whose objects it does not describe again. With `skips_methods`, the root is a model class, and this graph
+    and its extensions refer to the model's methods only by their labels. Raises UndescribableError.
     """
 
-    def __init__(
-        self, root: object, base: ObjectGraph | None = None, labels: Mapping[int, Label] | None = None
-    ) -> None:
+    def __init__(self, root: Any, base: ObjectGraph | None = None, *, skips_methods: bool = False) -> None:
         self.objects: list[Any] = [] if base is None else list(base.objects)
         self.numbers: dict[int, int] = {} if base is None else dict(base.numbers)
         self.spans: list[Span] = [] if base is None else list(base.spans)
         self.files: set[str] = set()
-        self._labels: Mapping[int, Label] = (labels or {}) if base is None else base._labels
-        described = len(self.objects)
-        self.numbers.setdefault(id(root), described)
+        own_classes = root._declaring_classes() if skips_methods else []
+        self._model_classes: list[type] = own_classes if base is None else base._model_classes
+        self._labels: Mapping[int, Label] = _method_labels(own_classes) if base is None else base._labels
+        try:
+            self.digest: str = digest("\n".join([base.digest if base else "", *self._lines(root)]))
+        except Exception as error:
+            # An object may be nested too deeply, or have a `__repr__` that fails.
+            raise UndescribableError(str(error)) from error
+
+    def _lines(self, root: object) -> Iterator[str]:
+        first = len(self.objects)
+        self.numbers.setdefault(id(root), first)
         self.objects.append(root)
-        lines = [] if base is None else [base.digest]
-        while described < len(self.objects):
-            value = self.objects[described]
-            lines.append(self._refer((type(value), *self._parts(value))))
-            described += 1
-        self.digest: str = digest("\n".join(lines))
+        for value in itertools.islice(self.objects, first, None):  # the list grows
+            yield self._refer((type(value), *self._parts(value)))
+        # Reading an attribute of a constant can run code, which may call methods in ways that no name shows.
+        if self._labels and (active := tuple(filter(self._may_run_code, self.objects[first:]))):
+            has_descriptor = any(hasattr(type(value), "__get__") for value in active)
+            yield ObjectGraph((*active, *(self._model_classes if has_descriptor else ()))).digest
+
+    def _may_run_code(self, value: Any) -> bool:
+        """Return True for a class of the user's other than the model's, its instances, and modules with a hook."""
+        if isinstance(value, ModuleType):
+            return "__getattr__" in vars(value)
+        cls = value if isinstance(value, type) else type(value)
+        return cls not in self._model_classes and _library_name(cls) is None
 
     def _refer(self, value: Any) -> str:
         kind = type(value)
@@ -128,7 +145,7 @@ class ObjectGraph:
             case staticmethod() | classmethod():
                 return (value.__func__,)
             case property():
-                return (value.fget,)
+                return value.fget, value.fset, value.fdel
             case MethodType():
                 return value.__self__, value.__func__
             case functools.partial():
@@ -158,6 +175,18 @@ class ObjectGraph:
         return *own, cells, tuple((name, scope[name]) for name in names if name in scope)
 
 
+def _method_labels(classes: list[type]) -> dict[int, Label]:
+    """Return the label of each of the user's functions that are behind an attribute of these classes, by `id`."""
+    labels: dict[int, Label] = {}
+    for owner in classes:
+        for name, member in vars(owner).items():
+            # Python calls a special method without its name appearing in the caller.
+            for position, function in enumerate(() if name.startswith("__") else member_functions(member)):
+                if isinstance(function, FunctionType) and not is_library_function(function):
+                    labels.setdefault(id(function), (owner, name, position))
+    return labels
+
+
 def _data_parts(value: Any) -> tuple[Any, ...]:
     kind = type(value)
     if kind in (dict, MappingProxyType):
@@ -170,7 +199,12 @@ def _data_parts(value: Any) -> tuple[Any, ...]:
     for base in kind.__mro__:
         if base not in (object, tuple, ModuleType) and _is_library(base.__module__) and not _is_transparent(base):
             raise UndescribableError(f"a {kind.__qualname__} is not plain data")
-    slots = [name for base in kind.__mro__ for name in vars(base).get("__slots__", ()) if name != "_hash"]
+    slots = [
+        name
+        for base in kind.__mro__
+        for name in vars(base).get("__slots__", ())
+        if name != "_hash" or not base.__module__.startswith("quorate.")
+    ]
     items = tuple(value) if isinstance(value, tuple) else ()
     return items, tuple(getattr(value, name, None) for name in slots), _attributes(value)
 

@@ -6,6 +6,7 @@ Quorate, and raises InternalError.
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Sequence
 from contextlib import suppress
 from itertools import pairwise
@@ -58,6 +59,8 @@ class TraceReplayer:
     def __init__(self, model: Model, kernel: Kernel, search: ExploredSpace, properties: Sequence[Property]) -> None:
         self.model, self.kernel, self.search, self.properties = model, kernel, search, properties
         self.participants = Participants(model)
+        # Each state of a path is in two steps, and the paths to witnesses overlap.
+        self._encode = functools.lru_cache(maxsize=1024)(kernel.codec.encode)
 
     def witness_trace(self, index: int, state_id: int) -> Trace:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
@@ -180,8 +183,7 @@ class TraceReplayer:
 
     def _replay_step(self, old: State, new: State) -> Transition:
         """Return the transition from `old` to `new` in CPython, of the action that the kernel takes."""
-        encode = self.kernel.codec.encode
-        index = self.search.expander.action_between(encode(old), encode(new))
+        index = self.search.expander.action_between(self._encode(old), self._encode(new))
         # The kernel stops at a state's first failing or violating step, and a shrunk walk may take a later one. Then
         # the kernel names no action, and CPython tries all of them.
         name = None if index is None else self.kernel.system.actions[index].name

@@ -257,3 +257,69 @@ def test_an_error_is_reported_in_every_run():
     for _ in range(2):
         with pytest.raises(LoadError):
             new_run().system()
+
+
+SMALL = """
+from dataclasses import dataclass
+from quorate import *
+{before}
+class M(Model):
+    x = Int(0, 9, init=0)
+    seen = Set(Int(0, 1), init=set())
+    {members}
+
+    @action
+    def first(self):
+        require(self.x < 5 and self.x + 1 < 6)
+
+    @action
+    def second(self):
+        {body}
+{after}
+"""
+CONFIG = "class Config:\n    @property\n    def limit(self{}):\n        return {}\nCONFIG = Config()"
+SIZE = "@staticmethod\n    def size():\n        return 2"
+TWINS = "class {}:\n    @staticmethod\n    def step(x):\n        return x // (x - 1)\n"
+HIDDEN_DEPENDENCIES = {
+    "a property that calls a method by a computed name": (
+        {"members": SIZE, "body": "self.x = CONFIG.limit", "after": CONFIG.format("", "getattr(M, 'size')()")},
+        ("return 2", "return 3"),
+    ),
+    "a property whose default is a method": (
+        {
+            "before": "def size():\n    return 2\n" + CONFIG.format(", *, rule=size", "rule()"),
+            "members": "quorum = staticmethod(size)",
+            "body": "self.x = CONFIG.limit",
+        },
+        ("return 2", "return 3"),
+    ),
+    "a constant in dead code": ({"before": "K = 2", "body": "require(True or self.x < K)"}, ("K = 2", "K = 3")),
+    "a slot named _hash": (
+        {"before": "@dataclass(slots=True)\nclass C:\n    _hash: int\nK = C(2)", "body": "self.x = K._hash"},
+        ("C(2)", "C(3)"),
+    ),
+    "helpers with equal text": (
+        {"before": TWINS.format("Up") + TWINS.format("Down"), "body": "self.x = Up.step(Down.step(self.x) % 9)"},
+        (TWINS.format("Up") + TWINS.format("Down"), TWINS.format("Down") + TWINS.format("Up")),
+    ),
+    "an operation without a site": (
+        {"before": "NONE = frozenset()", "body": "self.seen = NONE"},
+        ("require(self.x < 5 and self.x + 1 < 6)", "pass"),
+    ),
+    "a constant that is nested too deeply": (
+        {"before": "K = ()\nfor _ in range(600):\n    K = (K,)", "members": "deep = K", "body": "self.x = 2"},
+        ("x = 2", "x = 3"),
+    ),
+}
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("case", HIDDEN_DEPENDENCIES)
+def test_a_dependency_that_no_name_in_the_bytecode_shows_is_not_missed(case):
+    parts, (old, new) = HIDDEN_DEPENDENCIES[case]
+    text = SMALL.format(**{"before": "", "members": "", "after": ""} | parts)
+    assert old in text
+    for version in (text, text.replace(old, new)):
+        Path("edited.py").write_text(version)
+        build = new_run()
+        assert_same_ir(build, build.model)

@@ -15,7 +15,14 @@ import z3
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import InconclusiveReason, Interrupted
-from quorate.data.reasons.unproved import NumberMayOverflow, QuerySkipped, QueryTimedOut, SolverGaveUp, StepLimitReached
+from quorate.data.reasons.unproved import (
+    NumberMayOverflow,
+    PossibleCti,
+    QuerySkipped,
+    QueryTimedOut,
+    SolverGaveUp,
+    StepLimitReached,
+)
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.smt.encoding import ModelEncoding, SymbolicState
@@ -93,6 +100,14 @@ class QueryAnswer:
     sites: tuple[int | None, ...] = ()
     is_implication: bool = False
     """True if the goal follows from the `core` within one state, which says nothing about the step."""
+    is_not_implied: bool = False
+    """True if the solver failed to show such an implication, and would fail again."""
+
+    @property
+    def would_repeat(self) -> bool:
+        """True unless the query failed because of the machine, such as for lack of time or memory."""
+        is_incomplete = isinstance(self.why, SolverGaveUp) and "incomplete" in self.why.text
+        return is_incomplete or self.status == "no" or isinstance(self.why, PossibleCti | StepLimitReached)
 
 
 class QuerySolver(Protocol):

@@ -6,7 +6,7 @@ import ctypes
 import itertools
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from functools import partial, reduce
+from functools import cached_property, partial, reduce
 from operator import or_
 from typing import Any
 
@@ -95,10 +95,13 @@ class ChainSearch(BreadthFirstSearch):
             [count or min(total, 1) for count, total in zip(exact, combined, strict=True)]
             for exact, combined in zip(stored, totals, strict=False)
         )
-        sites = [index for index, site in enumerate(self.kernel.system.sites) if site.span == self.bound.span]
-        if self._has_pruned and not any(cuts[site] for site in sites):
-            cuts[sites[0]] = 1
+        if self._has_pruned and not any(cuts[site] for site in self._bound_sites):
+            cuts[self._bound_sites[0]] = 1
         return [counts, cuts, dropped, coverage]
+
+    @cached_property
+    def _bound_sites(self) -> list[int]:
+        return [index for index, site in enumerate(self.kernel.system.sites) if site.span == self.bound.span]
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
         return tuple(old | new for old, new in zip(super().varying_bits(limit), self._transient_bits, strict=True))

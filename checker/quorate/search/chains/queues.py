@@ -63,12 +63,6 @@ class StateQueue:
         start = position * self.words
         return TransientState(self._roots[position], tuple(self._states[start : start + self.words]))
 
-    def append(self, state: TransientState) -> None:
-        start = self.count * self.words
-        self._states[start : start + self.words] = state.words
-        self._roots[self.count] = state.root
-        self._cells[QueueCell.COUNT] += 1
-
     def clear(self) -> None:
         self._cells[QueueCell.COUNT] = 0
 

@@ -15,7 +15,7 @@ from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.compiler.ir_digest import StableDigester
-from quorate.data.reasons.unproved import PossibleCti, SolverGaveUp, StepLimitReached
+from quorate.data.reasons.unproved import StepLimitReached
 from quorate.host.cache import CacheEntry, ResultStore
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
@@ -99,20 +99,20 @@ class ReusingPool:
     def _may_be_implied(self, query: Query) -> bool:
         """Return False if the same goal and hypotheses needed a proof for another action. Trying to do without one
         costs as much as most proofs, and does not depend on the action."""
-        return query.kind != "step" or self._whole_question(query) not in self._table(ANY_STATE)
+        return query.kind != "step" or self._implication(query) not in self._table(ANY_STATE)
 
     def _record(self, query: Query, answer: QueryAnswer) -> None:
         table = self._table(self._subject(query))
         if answer.status == "yes":
-            if query.kind == "step" and not answer.is_implication and self._may_be_implied(query):
-                self._table(ANY_STATE)[self._whole_question(query)] = None
+            if answer.is_not_implied and self._may_be_implied(query):
+                self._table(ANY_STATE)[self._implication(query)] = None
                 self._changed.add(ANY_STATE)
             names = [self._digests.properties[number] for number in answer.core if number >= 0]
             clauses = [number for number in answer.core if number < 0]
             # A constraint in the core narrows the claim, and other hypotheses might make it unnecessary.
             key = self._whole_question(query) if clauses else self._question(query)
             table[key] = [*(table.get(key) or ()), (names, clauses, answer.is_implication)]
-        elif _may_stay_open(query) and _would_repeat(answer):
+        elif _may_stay_open(query) and answer.would_repeat:
             table[self._whole_question(query)] = None
         else:
             return
@@ -125,6 +125,9 @@ class ReusingPool:
     def _whole_question(self, query: Query) -> str:
         hypotheses = [(self._digests.properties[n], n > query.goal) for n in (*query.hypotheses, *query.spare)]
         return digest(f"{self._question(query)} {hypotheses}")
+
+    def _implication(self, query: Query) -> str:
+        return self._whole_question(replace(query, spare=()))
 
     def _subject(self, query: Query) -> str:
         if query.kind == "first":
@@ -143,12 +146,6 @@ class ReusingPool:
 def _may_stay_open(query: Query) -> bool:
     """Return True if a query is optional, or is followed by one with more hypotheses if it has no proof."""
     return query.kind in ("trivial", "idle") or query.is_exact
-
-
-def _would_repeat(answer: QueryAnswer) -> bool:
-    """Return True unless a query failed because of the machine, such as for lack of time or memory."""
-    is_incomplete = isinstance(answer.why, SolverGaveUp) and "incomplete" in answer.why.text
-    return is_incomplete or answer.status == "no" or isinstance(answer.why, PossibleCti | StepLimitReached)
 
 
 def proof_digests(solver: ParameterizedSolver, store: ResultStore) -> ProofDigests | None:

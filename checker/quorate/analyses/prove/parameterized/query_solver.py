@@ -122,17 +122,19 @@ class ParameterizedSolver(ModelFormulas):
         """Check whether a property holds after a step from any state that satisfies the hypotheses."""
         assumed = {n: self.hypothesis(n) for n in query.hypotheses}
         is_step_invariant = self.properties[query.goal].is_step_invariant
+        is_not_implied = False
         if not is_step_invariant and query.may_be_implied:
             implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
             if implied.status == "yes":
                 return dataclasses.replace(implied, is_implication=True)
+            is_not_implied = implied.would_repeat
         core = set[int]()
         for part in [StepPart(self.transition(query.action))] if is_step_invariant else self.parts(query.action):
             answer = self._check_part(part, assumed, query, start)
             if answer.status != "yes":
                 return answer
             core.update(answer.core)
-        return dataclasses.replace(answer, core=tuple(sorted(core)))
+        return dataclasses.replace(answer, core=tuple(sorted(core)), is_not_implied=is_not_implied)
 
     def _check_part(self, part: StepPart, assumed: Mapping[int, BoolTerm], query: Query, start: float) -> QueryAnswer:
         transition = part.step

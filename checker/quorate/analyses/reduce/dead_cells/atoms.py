@@ -65,7 +65,7 @@ def _variable_atoms(system: ir.System, rule: Rule) -> Iterator[ir.Expr]:
             continue
         value: ir.Expr = ir.Variable(kind, index)
         if isinstance(kind, MapType) and kind.key_type == rule.key:
-            value = ir.Index(kind.value_type, value, ir.Local(kind.key_type, KEY), 0)
+            value = ir.Index(kind.value_type, value, ir.Local(kind.key_type, KEY), ir.NO_SITE)
         match value.type:
             case BoolType():
                 yield value
@@ -101,7 +101,9 @@ def _request_atoms(network: ir.Variable, reply: RecordType) -> Iterator[ir.Expr]
     for request in message_types(kind):
         if request != reply and request.fields.items() <= reply.fields.items():
             fields = tuple(ir.Field(part, ir.Local(reply, KEY), name) for name, part in request.fields.items())
-            yield ir.Operate(BOOL, "contains", (network, ir.Convert(kind.element, ir.Make(request, fields), 0)))
+            yield ir.Operate(
+                BOOL, "contains", (network, ir.Convert(kind.element, ir.Make(request, fields), ir.NO_SITE))
+            )
 
 
 def _import_body(vocabulary: RuleVocabulary, action: ir.ActionIR, message_slots: set[int]) -> Any:

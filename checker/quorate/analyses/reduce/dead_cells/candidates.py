@@ -66,7 +66,7 @@ def reset_value(kind: Type, initial: Any, slots: list[Type]) -> ir.Expr | None:
         case OptionType():
             return absent(kind)
         case SetType() | SeqType():
-            return ir.Display(kind, (), 0)
+            return ir.Display(kind, (), ir.NO_SITE)
         case RecordType():
             fields = [reset_value(field, initial._component(name), slots) for name, field in kind.fields.items()]
             return None if None in fields else ir.Make(kind, tuple(field for field in fields if field is not None))
@@ -74,12 +74,12 @@ def reset_value(kind: Type, initial: Any, slots: list[Type]) -> ir.Expr | None:
             loop = ir.Loop(len(slots), ir.AllOf(kind.key_type), (), ())
             slots.append(kind.key_type)
             entry = reset_value(kind.value_type, _first_entry(initial), slots)
-            return None if entry is None else ir.Fold(kind, "map", (loop,), entry, None, 0)
+            return None if entry is None else ir.Fold(kind, "map", (loop,), entry, None, ir.NO_SITE)
     return None
 
 
 def absent(kind: OptionType) -> ir.Expr:
-    return ir.Convert(kind, ir.Const(OptionType(NothingType()), None), 0)
+    return ir.Convert(kind, ir.Const(OptionType(NothingType()), None), ir.NO_SITE)
 
 
 def _first_entry(value: Mapping[Any, Any]) -> Any:

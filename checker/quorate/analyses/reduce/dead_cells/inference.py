@@ -78,7 +78,7 @@ class _Inference:
         condition = self._cover(dead)
         if self.receiver is not None and self.receiver.slot in free_slots(condition):
             loop = ir.Loop(self.receiver.slot, ir.AllOf(self.receiver.type), (), ())
-            condition = ir.Fold(BOOL, "all", (loop,), condition, None, 0)
+            condition = ir.Fold(BOOL, "all", (loop,), condition, None, ir.NO_SITE)
         return self._rule_with(condition)
 
     def _evaluate(self, atom: ir.Expr, state: list[Value], node: Value) -> tuple[BoolTerm, BoolTerm]:

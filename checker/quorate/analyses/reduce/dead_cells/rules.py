@@ -66,11 +66,11 @@ def sweep_statement(system: ir.System, rule: Rule, first_slot: int) -> ir.Statem
         store = ir.Store(ir.Target(kind.value_type, index, ((key, 0),)), reset)
         return ir.For(key.slot, ir.AllOf(rule.key), (ir.Branch(is_dead, (store,), ()),), label)
     messages = ir.Elements(rule.key, ir.Variable(kind, index), option)
-    discard = ir.Update(ir.Target(kind, index, ()), "discard", (ir.Convert(kind.element, key, 0),), 0)
+    discard = ir.Update(ir.Target(kind, index, ()), "discard", (ir.Convert(kind.element, key, ir.NO_SITE),), ir.NO_SITE)
     if index not in read_set(is_dead):
         return ir.For(key.slot, messages, (ir.Branch(is_dead, (discard,), ()),), label)
     # The symmetry check rejects a loop that reads the network that it changes, so collect the dead messages first.
-    dead = ir.Fold(SetType(rule.key), "set", (ir.Loop(key.slot, messages, (), (is_dead,)),), key, None, 0)
+    dead = ir.Fold(SetType(rule.key), "set", (ir.Loop(key.slot, messages, (), (is_dead,)),), key, None, ir.NO_SITE)
     return ir.For(key.slot, ir.Elements(rule.key, dead), (discard,), label)
 
 
