@@ -1,4 +1,4 @@
-"""The queues in which a thread collects the states of its chains, and the compiled functions that fill them."""
+"""The queues in which a thread collects the states of its chains."""
 
 from __future__ import annotations
 
@@ -6,12 +6,7 @@ import ctypes
 import enum
 from typing import NamedTuple
 
-from quorate.codegen.kernel import ADDRESS, Kernel
-from quorate.codegen.llvm.jit import ModuleSource, compile_module
-from quorate.codegen.llvm.module import Module
 from quorate.host.memory import zeroed_array
-from quorate.language.late_messages import LateBound
-from quorate.language.types import Type
 
 SLOT_BITS = 14
 POSITION_BITS = 22
@@ -65,21 +60,3 @@ class StateQueue:
 
     def clear(self) -> None:
         self._cells[QueueCell.COUNT] = 0
-
-
-class QueueFunctions:
-    """The functions `split`, `select` and `sort`, which `split_codegen.py` describes."""
-
-    def __init__(self, kernel: Kernel, bound: LateBound) -> None:
-        code = compile_module(ModuleSource(_emit_module, kernel.system.variables, bound.network), kernel.cache_dir)
-        number = ctypes.c_int64
-        self.split = code.function("split", None, [*[ADDRESS] * 3, number, ADDRESS, number, *[ADDRESS] * 4])
-        self.select = code.function("select", None, [ADDRESS, ADDRESS, number, ADDRESS])
-        self.sort = code.function("sort", None, [ADDRESS, ADDRESS, *[number] * 3, ADDRESS, ADDRESS])
-
-
-def _emit_module(variables: tuple[tuple[str, Type], ...], network: str) -> Module:
-    # Imported lazily because the code generator is needed only on a cache miss.
-    from quorate.search.chains.split_codegen import emit_split
-
-    return emit_split(variables, network)
