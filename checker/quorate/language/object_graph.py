@@ -120,9 +120,9 @@ class ObjectGraph:
             return "span"
         if id(value) in self._labels:
             return f"method{self._refer(self._labels[id(value)])}"
-        if (name := _library_name(value)) is not None:
-            return name
         if id(value) not in self.numbers:
+            if (name := _library_name(value)) is not None:
+                return name
             self.numbers[id(value)] = len(self.objects)
             self.objects.append(value)
         return f"#{self.numbers[id(value)]}"

@@ -75,7 +75,10 @@ def validate_highlights(checks: Sequence[SuiteCheck]) -> None:
     """Raise UsageError if a suite's `highlight` list names a property that none of its models has."""
     highlighted = list(dict.fromkeys(name for check in checks for name in check.origin.highlight))
     defined: set[str] = set()
-    for check in (check for check in checks if check.origin.highlight):
+    candidates = [check for check in checks if check.origin.highlight]
+    # One instance of each model usually has all the names, and instances take time to create.
+    one_per_model = {check.spec: check for check in candidates}
+    for check in (*one_per_model.values(), *candidates):
         try:
             defined |= {prop.name for prop in check.load_instance()._meta.model_properties()}
         except QuorateError:
