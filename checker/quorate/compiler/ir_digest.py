@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Callable, Container, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from quorate.compiler import ir
@@ -75,7 +75,8 @@ class StableDigester(_Describer):
 def system_digest(system: ir.System) -> CodeDigest:
     """Return the digest of a system's variables and code. Each action and property is described only once, however
     many systems contain it. Raises UndescribableError."""
-    groups = system.actions, system.properties, system.constraints, *(prop.conditions for prop in system.temporal)
+    groups: list[Sequence[ir.ActionIR | ir.PropertyIR]] = [system.actions, system.properties, system.constraints]
+    groups += [prop.conditions for prop in system.temporal]
     parts = [[part_digest(node) for node in group] for group in groups]
     sites = [site for group in parts for part in group for site in part.sites]
     positions = {site: position for position, site in enumerate(dict.fromkeys(sites))}

@@ -7,7 +7,7 @@ import json
 import os
 import sys
 import threading
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -82,13 +82,13 @@ class ResultStore:
 
     folder: Path | None = None
     is_fresh: bool = False
-    _memo: dict[tuple[Hashable, ...], Any] = field(default_factory=dict, compare=False, repr=False)
+    _memo: dict[tuple[object, ...], Any] = field(default_factory=dict, compare=False, repr=False)
 
     def __reduce__(self) -> tuple[object, ...]:
         # A worker loads the models again, possibly after an edit.
         return ResultStore, (self.folder, self.is_fresh)
 
-    def once(self, compute: Callable[..., T], *arguments: Hashable) -> T:
+    def once(self, compute: Callable[..., T], *arguments: object) -> T:
         """Return `compute(*arguments)`, computing it only on the first call of this run."""
         key = (compute, *arguments)
         if key not in self._memo:
