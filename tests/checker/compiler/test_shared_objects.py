@@ -94,3 +94,19 @@ def test_a_stored_copy_gets_a_warning_if_python_would_share_it(tmp_path, body, i
 def test_a_local_that_python_would_keep_current_gets_a_warning(tmp_path, body):
     (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n")
     assert [item.code for item in lint(str(tmp_path / "m.py"))].count("Q910") == 1
+
+
+@pytest.mark.parametrize(
+    ("test", "is_reported"),
+    [
+        ("a == b or seen <= self.peers[a].seen", False),
+        ("seen != self.peers[a].seen", True),
+        ("seen <= self.peers[b].seen", True),
+        ("not seen == self.peers[a].seen", True),
+    ],
+)
+def test_an_assertion_may_compare_a_copy_with_its_source_if_an_alias_would_pass(tmp_path, test, is_reported):
+    body = f"seen = self.peers[a].seen\nself.tell(a, b)\nassert {test}"
+    helper = "\n    def tell(self, a, b):\n        self.peers[a].seen.add(b)\n"
+    (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n" + helper)
+    assert [item.code for item in lint(str(tmp_path / "m.py"))].count("Q910") == is_reported
