@@ -43,7 +43,7 @@ def observing(table: Table) -> None:
         system = compile_model(model)
         kernels = [build_kernel(system, None, quick=False)]
         nothing = (CoveragePlan(0, ()),) * (len(system.actions) + len(system.properties))
-        with patch("quorate.codegen.entry_points.plan_coverage", lambda _, plans=nothing: plans):
+        with patch("quorate.codegen.kernel_modules.plan_coverage", lambda _, plans=nothing: plans):
             kernels.append(build_kernel(system, None, quick=False))
         initial = [kernels[0].codec.encode(state) for state in model.initial_states()]
         seconds: list[list[float]] = [[], []]

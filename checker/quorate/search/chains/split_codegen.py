@@ -12,7 +12,6 @@ from quorate.codegen.packing import access
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.codegen.property_memo import emit_table_hash
 from quorate.language.types import Type
-from quorate.search.batches import MAX_BLOCK_SIZE
 from quorate.search.chains.queues import POSITION_BITS, SLOT_BITS, QueueCell
 
 _TAG_BITS = 32 - POSITION_BITS
@@ -23,7 +22,7 @@ _SLOT_AHEAD = 8
 
 
 def emit_split(variables: tuple[tuple[str, Type], ...], network: str) -> Module:
-    """Return a module with three functions. A queue must have room for `count` more states.
+    """Return a module with two functions. A queue must have room for `count` more states.
 
     `split(states, origins, hashes, count, roots, limit, transient, ends, store, varying)`
         Adds the states with more than `limit` messages to the queue `transient`, and the others to `ends` unless they
@@ -32,14 +31,11 @@ def emit_split(variables: tuple[tuple[str, Type], ...], network: str) -> Module:
         is scratch space for a u32 per state.
     `select(states, roots, count, selected)`
         Adds the states that differ in more than the network to the queue `selected`.
-    `sort(states, roots, count, first, end, sorted_states, sorted_roots)`
-        Copies the states in the order of their roots, which are in the block `first` .. `end` - 1.
     """
     module = Module()
     layout = state_layout(variables)
     _emit_split(module, layout, network, dict(variables)[network])
     _emit_select(module, layout, layout.masks(network, dict(variables)[network]))
-    _emit_sort(module, layout.words)
     return module
 
 
@@ -145,36 +141,4 @@ def _emit_select(module: Module, layout: StateLayout, network_bits: Mapping[int,
         state_hash = emit_table_hash(b, WordArray.load(b, key, words), _HASH_BITS)
         with b.if_(queue.lacks(state, state_hash, masks)):
             queue.append(state, state_hash, b.load_at(roots, i))
-    b.ret_void()
-
-
-def _emit_sort(module: Module, words: int) -> None:
-    """Emit a counting sort."""
-    inputs = {"states": POINTER, "roots": POINTER, "count": I64, "first": I64, "end": I64}
-    b, (states, roots, count, first, end, sorted_states, sorted_roots) = begin_function(
-        module, "sort", VOID, **inputs, sorted_states=POINTER, sorted_roots=POINTER
-    )
-    positions = b.stack_array(I64, MAX_BLOCK_SIZE)
-
-    def advance(root: Value, amount: Value) -> Value:
-        cell = b.gep(positions, b.sub(root, first))
-        position = b.load(cell)
-        b.store(b.add(position, amount), cell)
-        return position
-
-    with b.for_range(0, b.sub(end, first)) as offset:
-        b.store_at(positions, offset, i64(0))
-    with b.for_range(0, count) as i:
-        advance(b.load_at(roots, i), i64(1))
-    total = b.variable(I64, i64(0))
-    with b.for_range(0, b.sub(end, first)) as offset:
-        size = b.load_at(positions, offset)
-        b.store_at(positions, offset, total.get())
-        total.add(size)
-    with b.for_range(0, count) as i:
-        root = b.load_at(roots, i)
-        position = advance(root, i64(1))
-        state = WordArray.load(b, b.gep(states, b.mul(i, i64(words))), words)
-        state.store(b.gep(sorted_states, b.mul(position, i64(words))))
-        b.store_at(sorted_roots, position, root)
     b.ret_void()
