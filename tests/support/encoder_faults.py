@@ -140,42 +140,42 @@ FORMULAS = [
     # Comprehensions
     fault(
         "a range loses its last number",
-        "expressions",
+        "comprehensions",
         "int_lt(number, last)), number, 1",
         "int_lt(number + 1, last)), number, 1",
         on="Replication raft",
     ),
     fault(
         "max() has another default",
-        "expressions",
+        "comprehensions",
         "None if is_optional else default, is_min",
         "None if is_optional or default is None else default + 1, is_min",
         on="Election",
     ),
     fault(
         "min() and max() are swapped",
-        "expressions",
+        "comprehensions",
         'is_min=node.kind == "min"',
         'is_min=node.kind == "max"',
         on="Election BestCandidate raft",
     ),
     fault(
         "a comprehension loses its last filter",
-        "expressions",
+        "comprehensions",
         "for condition in loop.conditions:",
         "for condition in loop.conditions[:-1] or loop.conditions:",
         on="Election",
     ),
     fault(
         "an outer loop loses its filter",
-        "expressions",
+        "comprehensions",
         "and_(*guards, inner_guard), total_copies",
         "and_(*(guards[:1] if loops[1:] else guards), inner_guard), total_copies",
         on="Election raft",
     ),
     fault(
         "a nested any() needs every element",
-        "expressions",
+        "comprehensions",
         "exists(v, and_(c, self.evaluate(node.element))) for v, c, _",
         "and_(exists(v, and_(c, e := self.evaluate(node.element))), self.loop_depth < 2 or for_all(v, implies(c, e)))"
         " for v, c, _",
@@ -183,7 +183,7 @@ FORMULAS = [
     ),
     fault(
         "all() of nothing disables a step",
-        "expressions",
+        "comprehensions",
         "        return for_all(variables, body)\n",
         '        return and_(for_all(variables, body), not hasattr(self, "writes") or exists(variables, guard))\n',
         on="Election paxos raft",
@@ -212,9 +212,9 @@ FORMULAS = [
     ),
     fault(
         "a local ignores its branch",
-        "expressions",
-        "if slot in self.locals and live is not True:",
-        "if False:",
+        "evaluator",
+        "elif live is not True:",
+        "elif False:",
         on="Replication raft",
     ),
     fault(
@@ -248,8 +248,8 @@ FORMULAS = [
     ),
     fault(
         "a loop forgets the value that it returns",
-        "expressions",
-        "self.locals.keys() | locals_read_outside(self._root, loop)",
+        "evaluator",
+        "self.locals.keys() | read_outside",
         "self.locals.keys()",
         on="AdoptsOlderVote Backoff",
     ),

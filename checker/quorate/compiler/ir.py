@@ -71,6 +71,10 @@ class Operate:
     """An application of an operator from `quorate.compiler.ops` to `arguments` of the operator's register types.
 
     Invalid operands are reported at `site`, and a result outside the integer range at `overflow`.
+
+    A model with free parameters has six more operators on one list, in place of code that reads the list by position:
+    "ascending" and "descending" (`sorted`), "least" and "greatest" (`min` and `max` of tuples), and "combinations" and
+    "permutations" (of two items).
     """
 
     type: Type
@@ -127,12 +131,13 @@ class Display:
 
 @dataclass(frozen=True)
 class Slice:
-    """A slice `sequence[start:stop]`. As in Python, out-of-range bounds are clamped."""
+    """A slice `sequence[start:stop]`. As in Python, out-of-range bounds are clamped. `site` is as in `For`."""
 
     type: Type
     sequence: Expr
     start: Expr | None
     stop: Expr | None
+    site: int | None = None
 
 
 @dataclass(frozen=True)
@@ -245,12 +250,16 @@ class Branch:
 
 @dataclass(frozen=True)
 class For:
-    """A loop over a snapshot of its domain, taken when the loop starts. `continue` is `Leave(label)`."""
+    """A loop over a snapshot of its domain, taken when the loop starts. `continue` is `Leave(label)`.
+
+    Only a model with free parameters has a `site`, at which a proof reports a loop that it cannot encode.
+    """
 
     slot: int
     domain: Domain
     body: tuple[Statement, ...]
     label: int
+    site: int | None = None
 
 
 @dataclass(frozen=True)

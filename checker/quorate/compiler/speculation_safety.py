@@ -61,6 +61,8 @@ def _can_speculate_node(node: Any) -> bool:
     match node:
         case ir.Index(_, container):
             return isinstance(container.type, MapType)
+        case ir.Operate(_, "least" | "greatest"):
+            return False
         case ir.Operate(kind, operator):
             if operator in OPERATORS:
                 return is_always_defined(node) and not may_overflow(node)

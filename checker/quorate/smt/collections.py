@@ -22,7 +22,7 @@ from quorate.smt.terms import (
     signed_width,
 )
 from quorate.smt.type_encodings import all_values, encoder_for
-from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, TaggedUnion, Value, merge
+from quorate.smt.values import BoundedSequence, CannotEncode, FilteredList, Maybe, TaggedUnion, Value, merge
 
 RankTest: TypeAlias = Callable[[int, int], BoolTerm]
 
@@ -46,6 +46,9 @@ def iter_elements(kind: Type, coll: Value, option: int | None = None) -> Iterato
         case MapType():
             for queue in coll:
                 yield from iter_elements(kind.value_type, queue, option)
+        case SeqType() if isinstance(coll, FilteredList):
+            for present, item in coll.pairs:
+                yield from _filter_by_tag(kind.element, present, item, option)
         case SeqType():
             for index, item in enumerate(coll.items):
                 yield from _filter_by_tag(kind.element, int_lt(index, coll.length), item, option)
@@ -292,6 +295,19 @@ def append_item(kind: SeqType, seq: BoundedSequence, item: Value) -> tuple[Bound
         old = seq.items[index] if index < len(seq.items) else None
         items.append(merge(int_eq(seq.length, index), item, old))
     return BoundedSequence(add_counts(seq.length, 1, max_len + 1), tuple(items)), not_(int_lt(seq.length, max_len))
+
+
+def filtered_list(kind: SeqType, pairs: list[tuple[BoolTerm, Value]]) -> FilteredList:
+    """Return the list of the items whose condition holds. At most `kind.max_len` conditions may hold."""
+
+    def compact() -> BoundedSequence:
+        result: BoundedSequence = encoder_for(kind).zero()
+        for present, item in pairs:
+            extended, _ = append_item(kind, result, item)
+            result = merge(present, extended, result)
+        return result
+
+    return FilteredList(pairs, lambda: count_true([present for present, _ in pairs]), compact)
 
 
 def remove_at(seq: BoundedSequence, position: IntTerm) -> BoundedSequence:

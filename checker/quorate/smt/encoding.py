@@ -151,5 +151,5 @@ def _queue_constraint(kind: Any, queues: Value) -> BoolTerm:
 def unsupported_diagnostic(error: CannotEncode, system: ir.System, part: ir.ActionIR | ir.PropertyIR) -> Diagnostic:
     """Return the Q801 diagnostic that says where and why an action or property cannot be encoded."""
     sites = [error.site, *(getattr(node, "site", None) for node in walk_ir(part))]
-    span = next((system.sites[site].span for site in sites if site is not None), None)
-    return Diagnostic("Q801", f"cannot encode {part.name}: {error}", span)
+    span = next((system.sites[site].span for site in sites if site not in (None, ir.NO_SITE)), None)
+    return Diagnostic("Q801", f"cannot encode {part.name}: {error}", span, error.hint)

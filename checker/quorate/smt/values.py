@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
 
 import z3
 
+from quorate.compiler.ir import NO_SITE
 from quorate.data.errors import Exit, QuorateError
 from quorate.smt.terms import BoolTerm, IntTerm, bool_ite, int_ite, to_z3_bool
 
@@ -18,6 +21,11 @@ class CannotEncode(QuorateError):  # noqa: N818 - reads well in `except`
 
     exit_code = Exit.LOAD
     site: int | None = None
+
+    def locate(self, site: int | None) -> None:
+        """Record the site of an enclosing construct, unless a nearer one is known."""
+        if self.site is None and site != NO_SITE:
+            self.site = site
 
 
 @dataclass(frozen=True)
@@ -42,6 +50,29 @@ class BoundedSequence:
 
     length: IntTerm
     items: tuple[Value, ...]
+
+
+class FilteredList(BoundedSequence):
+    """A list comprehension as (presence condition, item) `pairs`. A loop over it needs nothing else, and its positions
+    take quadratic work, so `length` and `items` are computed on demand."""
+
+    pairs: list[tuple[BoolTerm, Value]]
+    _count: Callable[[], IntTerm]
+    _compact: Callable[[], BoundedSequence]
+
+    def __init__(
+        self, pairs: list[tuple[BoolTerm, Value]], count: Callable[[], IntTerm], compact: Callable[[], BoundedSequence]
+    ) -> None:
+        # The base class is frozen.
+        vars(self).update(pairs=pairs, _count=count, _compact=compact)
+
+    @cached_property
+    def length(self) -> IntTerm:  # type: ignore[override]
+        return self._count()
+
+    @cached_property
+    def items(self) -> tuple[Value, ...]:  # type: ignore[override]
+        return self._compact().items
 
 
 def merge(condition: BoolTerm, then: Value, otherwise: Value) -> Value:

@@ -9,12 +9,13 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.lowering import desugar
-from quorate.compiler.lowering.collections import length_of
+from quorate.compiler.lowering.collections import length_limit, length_of
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.python_containers import tag_native
 from quorate.compiler.lowering.scope import Lowered, StaticValue
 from quorate.compiler.lowering.values import hoist, lower_value
 from quorate.language.transform.text_templates import parse_expr
-from quorate.language.types import IntType, Type
+from quorate.language.types import IntType, SeqType, Type
 
 POSITION_TESTS = {
     itertools.combinations: "EARLIER < LATER",
@@ -64,6 +65,24 @@ def expand_combinator(ctx: LoweringContext, call: ast.Call) -> NestedClauses:
             hint = "write product(a, b), pairwise(items), combinations(items, 2) or permutations(items, 2)"
             raise ctx.error("Q210", f"{function.__name__} does not support these arguments", call, hint, is_limit=True)
     return nest
+
+
+def lower_pairs(ctx: LoweringContext, call: ast.expr) -> ir.Expr | None:
+    """Lower `combinations(items, 2)` or `permutations(items, 2)` to a list, if the model has free parameters.
+
+    Return None for any other iterable. A proof cannot read a filtered list by position, as `expand_combinator` does.
+    """
+    function = called_combinator(ctx, call) if ctx.has_free_parameters else None
+    match call:
+        case ast.Call(_, [source, count], []) if function in (itertools.combinations, itertools.permutations):
+            if _width(ctx, count) != 2 or (function is itertools.permutations and _is_type(ctx, source)):
+                return None
+            items = lower_value(ctx, desugar.call_builtin(list, source))
+            assert isinstance(items.type, SeqType)
+            pair = tag_native(tuple, SeqType(items.type.element, 2), items.type.element)
+            pairs = tag_native(list, SeqType(pair, length_limit(ctx, items.type.max_len**2)), pair)
+            return ir.Operate(pairs, function.__name__, (items,), ctx.proof_site(call))
+    return None
 
 
 def _width(ctx: LoweringContext, node: ast.expr) -> int:

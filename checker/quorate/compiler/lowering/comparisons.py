@@ -72,7 +72,7 @@ def _clear_denominator(ctx: LoweringContext, other: ast.expr, quotient: ast.expr
         case ast.BinOp(numerator, ast.Div(), ast.Constant(int(divisor)) as factor) if 0 < divisor <= MAX_DIVISOR:
             kinds = [lower_value(ctx, operand).type for operand in (other, numerator)]
             # A float cannot represent every large integer. A proof's unbounded integers are mathematical.
-            limit = MAX_EXACT_NUMERATOR if ctx.model._resolver.is_concrete else math.inf
+            limit = math.inf if ctx.has_free_parameters else MAX_EXACT_NUMERATOR
             if all(isinstance(kind, IntType) and max(-kind.lo, kind.hi) <= limit for kind in kinds):
                 return ast.copy_location(ast.BinOp(factor, ast.Mult(), other), other), numerator
     return other, quotient

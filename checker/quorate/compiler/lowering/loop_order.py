@@ -10,7 +10,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
 from quorate.compiler.lowering.conversion import conversion_operand
-from quorate.compiler.search_loops import as_quantifier
+from quorate.compiler.search_loops import as_search
 from quorate.compiler.speculation_safety import may_fail
 from quorate.data.reasons.symmetry import AsymmetryKind
 from quorate.language.types import IntType, RecordType, SeqType, SetType, Type, UnionType
@@ -35,7 +35,8 @@ class LoopOrder:
         """Return the reason why the iteration order may matter, or None if it cannot."""
         labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
         if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
-            is_search = as_quantifier(self.loop, self._escaping_locals()) is not None
+            search = as_search(self.loop, self._escaping_locals())
+            is_search = search is not None and search.as_quantifier() is not None
             return None if is_search and not may_fail(self.loop.body) else "ends early"
         if len(self._abort_outcomes()) > 1:
             return "ends differ"

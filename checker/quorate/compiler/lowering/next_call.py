@@ -24,11 +24,11 @@ def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> i
         check_iteration_order(ctx, loop.domain, source)
     if "default" in arguments:
         element, default, kind = unify(ctx, element, lower_value(ctx, arguments["default"], expected), call)
-        return _first_or(ctx, loops, convert(ctx, element, kind, call), convert(ctx, default, kind, call))
+        return _first_or(ctx, loops, convert(ctx, element, kind, call), convert(ctx, default, kind, call), call)
     # The element may itself be None, so an empty sequence stands for an exhausted iterator.
     box = SeqType(element.type, 1)
     site = ctx.new_site("empty", call)
-    first = _first_or(ctx, loops, ir.Display(box, (element,), site), ir.Display(box, (), site))
+    first = _first_or(ctx, loops, ir.Display(box, (element,), site), ir.Display(box, (), site), call)
     return ir.Index(element.type, first, ZERO, site)
 
 
@@ -43,12 +43,14 @@ def _iterable_of(ctx: LoweringContext, iterator: ast.expr) -> ast.expr:
     raise ctx.error("Q401", f"{text} is not an iterator", iterator, f"write iter({text})")
 
 
-def _first_or(ctx: LoweringContext, loops: tuple[ir.Loop, ...], element: ir.Expr, default: ir.Expr) -> ir.Expr:
+def _first_or(
+    ctx: LoweringContext, loops: tuple[ir.Loop, ...], element: ir.Expr, default: ir.Expr, call: ast.Call
+) -> ir.Expr:
     result = ir.Local(element.type, ctx.new_slot(element.type))
     found = ctx.new_label()
     body: tuple[ir.Statement, ...] = (ir.Assign(result.slot, element), ir.Leave(found))
     for loop in reversed(loops):
         for condition in reversed(loop.conditions):
             body = (ir.Branch(condition, body, ()),)
-        body = (ir.For(loop.slot, loop.domain, (*loop.lets, *body), ctx.new_label()),)
+        body = (ir.For(loop.slot, loop.domain, (*loop.lets, *body), ctx.new_label(), ctx.proof_site(call)),)
     return ir.Do(result.type, (ir.Assign(result.slot, default), ir.Block(found, body)), result)

@@ -4,7 +4,7 @@ import pytest
 from validating import validate_fully
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, Param, Seq, action, invariant
-from quorate.analyses.prove.parameterized import expressions, extrema, prover, query_solver
+from quorate.analyses.prove.parameterized import comprehensions, extrema, prover, query_solver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder
 from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
@@ -173,7 +173,7 @@ def ignore_the_filter(monkeypatch):
 
 
 def assume_the_encoded_order(monkeypatch):
-    monkeypatch.setattr(expressions, "nested_order", lambda *_: IterationOrder("planted", is_encoded=True))
+    monkeypatch.setattr(comprehensions, "nested_order", lambda *_: IterationOrder("planted", is_encoded=True))
 
 
 class Interleaved(Model):

@@ -15,7 +15,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.liveness.solver import LivenessSolver
-from quorate.analyses.prove.parameterized.expressions import _is_enumerable
+from quorate.analyses.prove.parameterized.comprehensions import is_enumerable
 from quorate.analyses.prove.parameterized.scalar_encodings import FirstOrderScalar, ValueShape
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
 from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, free_variables
@@ -144,7 +144,7 @@ class FairStep:
 
     def _can_quantify(self, choice: ir.Choice) -> bool:
         """Return True if each value that a quantifier visits is a real argument, or else disables the step."""
-        return isinstance(choice.domain, ir.Elements) or _is_enumerable(self.solver.theory, choice.domain.type)
+        return isinstance(choice.domain, ir.Elements) or is_enumerable(self.solver.theory, choice.domain.type)
 
     def _argument_shapes(self, choice: ir.Choice) -> list[ValueShape]:
         kind, theory = choice.domain.type, self.solver.theory

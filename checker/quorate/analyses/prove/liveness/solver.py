@@ -9,7 +9,8 @@ from collections.abc import Mapping, Sequence
 from quorate.analyses.prove.lemmas.vocabulary import load_properties
 from quorate.analyses.prove.lemmas.work_budget import QUANTIFIED_RATE, WorkBudget
 from quorate.analyses.prove.liveness.claims import LivenessClaim
-from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator, _is_enumerable
+from quorate.analyses.prove.parameterized.comprehensions import is_enumerable
+from quorate.analyses.prove.parameterized.evaluator import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.values import Value
 from quorate.analyses.prove.queries import Query, QueryAnswer
@@ -66,7 +67,7 @@ class LivenessSolver(ParameterizedSolver):
         for node in walk_ir(self.system.actions):
             match node:
                 # This set also has ill-typed elements, so a step that stutters would seem to change it.
-                case ir.Operate(SetType(element=element), "full") if not _is_enumerable(self.theory, element):
+                case ir.Operate(SetType(element=element), "full") if not is_enumerable(self.theory, element):
                     raise CannotEncode(f"a step builds the set of all values of {element.describe()}")
 
     # -- formulas

@@ -8,10 +8,12 @@ finite.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 import z3
 
+from quorate.analyses.prove.parameterized import refusals
 from quorate.analyses.prove.parameterized.background_axioms import AxiomStore
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder, UnorderedList
 from quorate.analyses.prove.parameterized.values import Value, equal_terms, exists, for_all, fresh_var, ite, substitute
@@ -48,7 +50,13 @@ def first_element(axioms: AxiomStore, items: UnorderedList) -> Value:
     """
     shapes = list(items.elements(axioms))
     order = items.order
-    firsts = [_first_of_shape(axioms, variables, guard, item, order) for variables, guard, item, _ in shapes]
+    if not order.is_fixed:
+        raise refusals.LIST_POSITION.error()
+    firsts = []
+    for number, (variables, guard, item, _) in enumerate(shapes):
+        # The shapes of a concatenation come from loops with different orders.
+        own_order = order if number == 0 else replace(order, name=f"{order.name}: shape {number}")
+        firsts.append(_first_of_shape(axioms, variables, guard, item, own_order))
     comes_first = [exists(variables, guard) for variables, guard, _, _ in shapes]
     if len(shapes) > 1 and not order.is_encoded:
         position = fresh_var("shape", z3.IntSort())

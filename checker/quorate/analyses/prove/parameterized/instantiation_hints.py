@@ -196,14 +196,28 @@ def add_triggers(formula: Any, positive: bool = True) -> Any:
     if z3.is_and(formula) or z3.is_or(formula):
         inner = [add_triggers(child, positive) for child in formula.children()]
         return z3.And(inner) if z3.is_and(formula) else z3.Or(inner)
-    if not z3.is_quantifier(formula) or formula.num_patterns() or formula.is_exists() == positive:
+    if not z3.is_quantifier(formula) or formula.num_patterns():
         return formula
     variables = [fresh_var("led", formula.var_sort(i)) for i in range(formula.num_vars())]
+    if formula.is_exists() == positive:
+        return _mark_witnesses(formula, variables) if positive else formula
     body = add_triggers(z3.substitute_vars(formula.body(), *reversed(variables)), positive)
     triggered = {term.get_id() for term in _function_arguments(body)}
     unmarked = [z3.Not(trigger_marker(var)) for var in variables if var.get_id() not in triggered]
     quantified = for_all(variables, z3.Or(*unmarked, body if positive else z3.Not(body)))
     return quantified if positive else z3.Not(quantified)
+
+
+def _mark_witnesses(formula: Any, variables: list[Any]) -> Any:
+    """Mark the integer witnesses of an existential hypothesis that are no function's argument.
+
+    The ballot of "a quorum has voted in some ballot" can then instantiate "for all ballots". This is sound because
+    every formula keeps its meaning if the marker is true of all terms.
+    """
+    body = z3.substitute_vars(formula.body(), *reversed(variables))
+    triggered = {term.get_id() for term in _function_arguments(body)}
+    markers = [trigger_marker(var) for var in variables if z3.is_int(var) and var.get_id() not in triggered]
+    return exists(variables, z3.And(*markers, body)) if markers else formula
 
 
 def _function_arguments(formula: Any) -> Iterator[Any]:

@@ -6,12 +6,13 @@ to a set. They may read that set's messages of other types, as a leader does tha
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 import z3
 
+from quorate.analyses.prove.parameterized import refusals
 from quorate.analyses.prove.parameterized.values import (
     SymbolicSeq,
     SymbolicUnion,
@@ -23,6 +24,7 @@ from quorate.analyses.prove.parameterized.values import (
 )
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.search_loops import assigned_slots, jump_targets
 from quorate.language.types import BagType, MapType, MessageType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.smt.terms import or_
 from quorate.smt.values import CannotEncode, Maybe
@@ -59,19 +61,12 @@ def _scalar_positions(position: KeyPosition, value: Value) -> Iterator[tuple[Key
             yield position, value
 
 
-def require_order_independence(node: ir.For, outer_locals: Mapping[int, Any]) -> None:
-    """Raise CannotEncode if the loop may exit early or assigns one of `outer_locals`, so that its order matters."""
-    body = list(walk_ir(node.body))
-    labels = {node.label, *(child.label for child in body if isinstance(child, ir.Block | ir.For))}
-    if any(isinstance(child, ir.Leave) and child.label not in labels for child in body):
-        raise CannotEncode(
-            "unsupported `next` or `for` loop that may exit early; write any(...), all(...) or min(..., default=None)"
-        )
-    if any(isinstance(child, ir.Assign) and child.slot in outer_locals for child in body):
-        raise CannotEncode(
-            "unsupported `for` loop in which one iteration depends on another; "
-            "compute the local with sum(...), max(...) or a set comprehension, or give each loop its own locals"
-        )
+def require_order_independence(node: ir.For, outer_slots: Collection[int]) -> None:
+    """Raise CannotEncode if the loop may exit early or assigns one of `outer_slots`, so that its order matters."""
+    if jump_targets(node):
+        raise refusals.EARLY_EXIT.error()
+    if assigned_slots(node).keys() & outer_slots:
+        raise refusals.DEPENDENT_ITERATIONS.error()
 
 
 def state_reads(root: Any) -> Iterator[tuple[int, list[ir.Expr]]]:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterator
 from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.cardinality import Count, CountExpr, HalvedCount, as_node_count, count_to_term
+from quorate.analyses.prove.parameterized.cardinality import CountExpr, HalvedCount, as_node_count, count_to_term
 from quorate.analyses.prove.parameterized.signature import ModelTheory
-from quorate.analyses.prove.parameterized.values import free_variables, fresh_var, substitute
+from quorate.analyses.prove.parameterized.values import conjuncts, free_variables, fresh_var, substitute
 from quorate.smt.terms import BoolTerm, and_, int_lt, not_, or_, to_z3_bool
+
+Count = CountExpr | HalvedCount
 
 
 def compare_as_majority(theory: ModelTheory, operator: str, a: Count, b: Count) -> BoolTerm | None:
@@ -70,8 +71,8 @@ def _encode_majority(theory: ModelTheory, part: CountExpr, whole: CountExpr, *, 
     if node is None or node != other:
         return None
     n = fresh_var("node", theory.encoding(node).sort())
-    is_node = _conjuncts(theory.encoding(node).in_range(n), n)
-    counted, required = _conjuncts(in_part(n), n), _conjuncts(in_whole(n), n)
+    is_node = _conjuncts_by_id(theory.encoding(node).in_range(n), n)
+    counted, required = _conjuncts_by_id(in_part(n), n), _conjuncts_by_id(in_whole(n), n)
     # Constant folding leaves no other conjunct if the group is empty, as it often is in an initial state.
     is_empty = any(map(z3.is_false, counted.values()))
     if not is_empty and not required.keys() <= counted.keys():
@@ -86,18 +87,10 @@ def _encode_majority(theory: ModelTheory, part: CountExpr, whole: CountExpr, *, 
     return sets.majority(sets.term(in_group), sets.term(in_voters))
 
 
-def _conjuncts(condition: BoolTerm, node: Any) -> dict[int, Any]:
+def _conjuncts_by_id(condition: BoolTerm, node: Any) -> dict[int, Any]:
     """Return the conjuncts of a condition on `node`, by their z3 id."""
     simplified = _inline_comprehensions(to_z3_bool(condition), node, {})
-    return {term.get_id(): term for term in _flatten(simplified)}
-
-
-def _flatten(formula: Any) -> Iterator[Any]:
-    if z3.is_and(formula):
-        for part in formula.children():
-            yield from _flatten(part)
-    elif not z3.is_true(formula):
-        yield formula
+    return {term.get_id(): term for term in conjuncts(simplified)}
 
 
 def _inline_comprehensions(formula: Any, node: Any, cache: dict[int, tuple[Any, Any]]) -> Any:
@@ -108,7 +101,7 @@ def _inline_comprehensions(formula: Any, node: Any, cache: dict[int, tuple[Any, 
     if z3.is_quantifier(formula):
         if formula.is_exists() and formula.num_vars() == 1 and formula.var_sort(0) == node.sort():
             equation = z3.Var(0, node.sort()) == node
-            parts = list(_flatten(formula.body()))
+            parts = list(conjuncts(formula.body()))
             others = [part for part in parts if not part.eq(equation)]
             if len(others) < len(parts):
                 result = _inline_comprehensions(z3.substitute_vars(to_z3_bool(and_(*others)), node), node, cache)

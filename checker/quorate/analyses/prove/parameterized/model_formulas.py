@@ -12,7 +12,7 @@ from typing import Any, Self
 import z3
 
 from quorate.analyses.prove.assumptions import constraint_clauses
-from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
+from quorate.analyses.prove.parameterized.evaluator import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.network_limits import find_network_limits
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
 from quorate.analyses.prove.parameterized.signature import ModelTheory

@@ -7,6 +7,7 @@ from typing import Any
 
 import z3
 
+from quorate.analyses.prove.parameterized import refusals
 from quorate.analyses.prove.parameterized.node_sets import NodeSets
 from quorate.analyses.prove.parameterized.scalar_encodings import EncodingRegistry
 from quorate.analyses.prove.parameterized.sum_abstraction import SumAbstraction
@@ -15,6 +16,7 @@ from quorate.analyses.prove.parameterized.type_encodings import ENCODING_BY_TYPE
 from quorate.analyses.prove.parameterized.values import (
     equal_terms,
     exists,
+    find_symbols,
     for_all,
     for_all_triggered,
     free_variables,
@@ -24,7 +26,6 @@ from quorate.analyses.prove.parameterized.values import (
 )
 from quorate.language.types import NodeType
 from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, to_z3_bool
-from quorate.smt.values import CannotEncode
 
 
 class ModelTheory(EncodingRegistry):
@@ -37,7 +38,10 @@ class ModelTheory(EncodingRegistry):
         self.set_sorts: dict[NodeType, NodeSets] = {}
         """The sort of node sets of each node type for which a formula tests a majority of a set."""
         self._counting: dict[int, tuple[Any, list[Callable[[], Any]]]] = {}
-        """Each `majority` atom that depends on no bound variable, with builders of its counting axioms, by z3 id."""
+        """Each test for a majority or quorum that depends on no bound variable, with builders of its counting axioms,
+        by z3 id."""
+        self.weaken: Callable[[refusals.Refusal], None] = lambda refusal: None
+        """The observer of constructs whose encoding is correct, but too weak for the usual arguments about them."""
 
     def node_sets(self, node: NodeType) -> NodeSets:
         """Return the sort of the sets of `node`, and declare it on first use."""
@@ -46,23 +50,30 @@ class ModelTheory(EncodingRegistry):
         return self.set_sorts[node]
 
     def define_by_counting(self, test: Any, build_axiom: Callable[[], Any]) -> None:
-        """Record how to relate a `majority` atom, or its negation, to the sizes of its sets."""
-        atom = test.arg(0) if z3.is_not(test) else test
+        """Record how to relate a test for a majority or quorum, or its negation, to the sizes of its sets."""
+        atom = test
+        while z3.is_not(atom) or z3.is_and(atom):
+            # A larger formula may be flattened, but it keeps these parts.
+            atom = atom.arg(0)
         self._counting.setdefault(atom.get_id(), (atom, []))[1].append(build_axiom)
 
     def counting_axioms(self, claims: Sequence[BoolTerm], hypotheses: Iterable[BoolTerm]) -> list[Any]:
-        """Return the axioms that relate the majorities in a query to arithmetic. Return none if a majority in `claims`
-        depends on a bound variable, because arithmetic cannot express it."""
+        """Return the axioms that relate the majorities and quorums in a query to arithmetic. Return none if a majority
+        in `claims` depends on a bound variable, because arithmetic cannot express it."""
+        formulas = [*claims, *hypotheses]
         majorities = {sets.majority.name() for sets in self.set_sorts.values()}
+        names = self.symbol_names(formulas)
+        quorums = names & {is_quorum.name() for _, _, is_quorum in self._quorums.values()}
+        # Quorums of a single size need no arithmetic.
+        tests = majorities | (quorums if len(quorums) + len(names & self.sums.by_name.keys()) > 1 else set())
 
-        def atoms(formulas: Iterable[BoolTerm]) -> list[int]:
-            terms = subterms(*(formula for formula in formulas if majorities & self.symbols_of(formula).names))
-            return [term.get_id() for term in terms if z3.is_app(term) and term.decl().name() in majorities]
+        def terms_in(group: Iterable[BoolTerm]) -> Iterable[Any]:
+            return subterms(*(formula for formula in group if tests & self.symbols_of(formula).names))
 
-        claimed = atoms(claims)
-        if not self._counting.keys() >= set(claimed):
+        claimed = (term for term in terms_in(claims) if z3.is_app(term) and term.decl().name() in majorities)
+        if not all(term.get_id() in self._counting for term in claimed):
             return []
-        closed = (self._counting[atom] for atom in (*claimed, *atoms(hypotheses)) if atom in self._counting)
+        closed = [self._counting[term.get_id()] for term in terms_in(formulas) if term.get_id() in self._counting]
         axioms = [build() for _, builders in closed for build in builders]
         return list({axiom.get_id(): axiom for axiom in axioms}.values())
 
@@ -78,7 +89,7 @@ class ModelTheory(EncodingRegistry):
         threshold = z3.simplify(to_term(threshold))
         if free_variables(threshold):
             # The quorum predicate would depend on a quantified variable.
-            raise CannotEncode("unsupported comparison of a count with a threshold that depends on a loop variable")
+            raise refusals.VARYING_THRESHOLD.error()
         threshold = self._canonical_threshold(node, threshold)
         key = node, threshold.get_id()
         if key not in self._quorums:
@@ -87,6 +98,7 @@ class ModelTheory(EncodingRegistry):
             member = z3.Function(f"in {name}", sort, nodes, z3.BoolSort())
             is_quorum = z3.Function(f"quorum {name}", sort, z3.BoolSort())
             self._quorums[key] = threshold, member, is_quorum
+            self.sums.relate_to_quorums(node, threshold, member, is_quorum)
             p, n = fresh_var("quorum", sort), fresh_var("member", nodes)
             self.add_axiom(for_all([p, n], implies(member(p, n), self.encoding(node).in_range(n))), member)
             if self.params.is_valid(int_lt(0, threshold)):
@@ -121,6 +133,12 @@ class ModelTheory(EncodingRegistry):
         p, q, n = (fresh_var("both", sort) for sort in (member.domain(0), member2.domain(0), member.domain(1)))
         intersect = exists([n], and_(member(p, n), member2(q, n)))
         self.add_axiom(for_all([p, q], implies(and_(is_quorum(p), is_quorum2(q)), intersect)), is_quorum, is_quorum2)
+
+    def is_quorum_size(self, threshold: IntTerm) -> bool:
+        """Return True if a threshold is computed from a number of nodes, or assumed to be related to one."""
+        sizes = [self.params.node_count(kind) for kind in set(self.node_types.values())]
+        related = find_symbols(*sizes, *self.params.assumed_terms()).keys()
+        return self.params.is_constant(threshold) and bool(find_symbols(threshold).keys() & related)
 
     def for_all_nodes(self, node: NodeType, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
         n = fresh_var("node", self.encoding(node).sort())

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import itertools
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
@@ -29,7 +30,7 @@ from quorate.analyses.prove.parameterized.values import (
     to_term,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, not_, or_, to_z3_bool
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_, to_z3_bool
 
 Summand: TypeAlias = Any
 """The contribution of one element to a sum: an integer term, or a Boolean for a cardinality."""
@@ -51,6 +52,8 @@ class SumAbstraction:
     def __init__(self, theory: EncodingRegistry) -> None:
         self.theory = theory
         self.by_name: dict[str, AbstractSum] = {}
+        self._node_counts: dict[NodeType, dict[str, AbstractSum]] = defaultdict(dict)
+        self._quorums: dict[NodeType, list[tuple[IntTerm, Any, Any]]] = defaultdict(list)
 
     def count_nodes(self, node: NodeType, predicate: Callable[[Any], BoolTerm]) -> Any | None:
         """Return the number of nodes that satisfy `predicate`, or None if it depends on an outer bound variable."""
@@ -61,7 +64,23 @@ class SumAbstraction:
         if total is not None:
             all_counted = to_z3_bool(for_all([n], implies(is_node, is_counted)))
             self.theory.add_axiom(and_(total <= size, to_z3_bool(total == size) == all_counted), total.decl())
+            self._register_node_count(node, self.by_name[total.decl().name()])
         return total
+
+    def relate_to_quorums(self, node: NodeType, threshold: IntTerm, member: Any, is_quorum: Any) -> None:
+        """Add the axioms that relate all counts of nodes, present and future, to a sort of quorums."""
+        self._quorums[node].append((threshold, member, is_quorum))
+        for count in self._node_counts[node].values():
+            self._add_quorum_intersection(node, count, threshold, member, is_quorum)
+
+    def _register_node_count(self, node: NodeType, count: AbstractSum) -> None:
+        counts = self._node_counts[node]
+        if str(count.constant) not in counts:
+            for other in counts.values():
+                self._add_count_intersection(node, *sorted((count, other), key=lambda each: str(each.constant)))
+            for quorums in self._quorums[node]:
+                self._add_quorum_intersection(node, count, *quorums)
+            counts[str(count.constant)] = count
 
     def sum_of(self, variables: Sequence[Any], guard: BoolTerm, summand: IntTerm) -> Any | None:
         """Sum `summand` over the `variables` that satisfy `guard`; return None if an outer bound variable occurs."""
@@ -87,6 +106,24 @@ class SumAbstraction:
         return self.by_name[name].constant
 
     # -- axioms
+
+    def _add_count_intersection(self, node: NodeType, a: AbstractSum, b: AbstractSum) -> None:
+        """Add the axiom that two sets share a node if their sizes add up to more than all nodes."""
+        [n] = _fresh_variables("both", a)
+        are_large = int_lt(self.theory.params.node_count(node), a.constant + b.constant)
+        intersect = exists([n], and_(a.summand(n), b.summand(n)))
+        self.theory.add_axiom(implies(are_large, intersect), a.constant.decl(), b.constant.decl())
+
+    def _add_quorum_intersection(
+        self, node: NodeType, count: AbstractSum, threshold: IntTerm, member: Any, is_quorum: Any
+    ) -> None:
+        """Add the same axiom for a set and any quorum of at least `threshold` nodes."""
+        [n] = _fresh_variables("both", count)
+        quorum = fresh_var("quorum", member.domain(0))
+        are_large = int_lt(self.theory.params.node_count(node), count.constant + threshold)
+        intersect = exists([n], and_(member(quorum, n), count.summand(n)))
+        axiom = implies(are_large, for_all_triggered([is_quorum(quorum)], [quorum], intersect))
+        self.theory.add_axiom(axiom, count.constant.decl(), is_quorum)
 
     def _add_bound_axioms(self, total: AbstractSum) -> None:
         """Add the axioms that relate a single sum to its summands."""

@@ -17,6 +17,7 @@ from quorate.analyses.prove.parameterized.parametric_model import (
     LoadCondition,
     ParametricResolver,
 )
+from quorate.analyses.prove.parameterized.values import find_symbols
 from quorate.language.params import BinaryExpression, Expression, Param, evaluate_constant
 from quorate.language.types import IntType, NodeType, Type
 from quorate.smt.query_files import save_query
@@ -75,6 +76,10 @@ class SymbolicParameters:
         if key not in self._validity_cache:
             self._validity_cache[key] = entails(self.assumptions, claim)
         return self._validity_cache[key]
+
+    def is_constant(self, term: IntTerm) -> bool:
+        """Return True if a term depends on nothing but parameters."""
+        return find_symbols(term).keys() <= {symbol.decl().name() for symbol in self.symbols.values()}
 
     def node_count(self, kind: NodeType) -> IntTerm:
         return self.term(kind.size)

@@ -6,17 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, NoReturn
 
+from quorate.analyses.prove.parameterized import refusals
 from quorate.analyses.prove.parameterized.background_axioms import AxiomStore
 from quorate.analyses.prove.parameterized.values import Value, fresh_copies, substitute
 from quorate.language.types import BagType, BoolType, EnumType, IntType, NodeType, Type
 from quorate.smt.terms import BoolTerm, IntTerm
-from quorate.smt.values import CannotEncode
 
-UNORDERED_LIST_ERROR = (
-    "a list comprehension with a filter, with several loops or over an unordered collection supports only iteration, "
-    "`len`, `in`, `count`, `min`, `max` and the index 0; use a set comprehension, "
-    "or two loops with `a != b` instead of `combinations`"
-)
 ElementShape = tuple[list[Any], BoolTerm, Value, IntTerm]
 """Elements of one shape: their bound variables, guard, value and multiplicity."""
 
@@ -26,11 +21,13 @@ class IterationOrder:
     """The order in which a loop visits its element shapes and the values of their bound variables.
 
     Orders with equal `name` are equal. `is_encoded` means that the order is the one of the encoding: shape by shape,
-    and within a shape by ascending integer variables, compared lexicographically.
+    and within a shape by ascending integer variables, compared lexicographically. `is_fixed` means that the order does
+    not depend on the state, as that of a sorted list does.
     """
 
     name: str
     is_encoded: bool
+    is_fixed: bool = True
 
 
 POSITION_ORDER = IterationOrder("position", is_encoded=True)
@@ -49,7 +46,7 @@ def nested_order(orders: Sequence[IterationOrder], shapes: Sequence[ElementShape
     # The shapes of an inner loop alternate as an outer loop's variable advances.
     may_interleave = len(shapes) > 1 and any(variables for variables, *_ in shapes)
     is_encoded = all(order.is_encoded for order in orders) and not may_interleave
-    return IterationOrder(", ".join(order.name for order in orders), is_encoded)
+    return IterationOrder(", ".join(order.name for order in orders), is_encoded, all(o.is_fixed for o in orders))
 
 
 @dataclass(frozen=True)
@@ -70,7 +67,7 @@ class UnorderedList:
 
     @property
     def length(self) -> NoReturn:
-        raise CannotEncode(UNORDERED_LIST_ERROR)
+        raise refusals.LIST_POSITION.error()
 
     def at(self, index: IntTerm) -> NoReturn:
-        raise CannotEncode(UNORDERED_LIST_ERROR)
+        raise refusals.LIST_POSITION.error()

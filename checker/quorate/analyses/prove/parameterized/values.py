@@ -89,6 +89,16 @@ def subterms(*formulas: Any) -> Iterator[Any]:
         stack += [node.body()] if z3.is_quantifier(node) else node.children()
 
 
+def conjuncts(formula: BoolTerm) -> Iterator[Any]:
+    """Yield the operands of nested conjunctions, except for True."""
+    term = to_z3_bool(formula)
+    if z3.is_and(term):
+        for part in term.children():
+            yield from conjuncts(part)
+    elif not z3.is_true(term):
+        yield term
+
+
 def uninterpreted_applications(*formulas: Any) -> Iterator[tuple[str, Any]]:
     """Yield the function name and the raw z3 AST of each application of an uninterpreted function or constant.
 
