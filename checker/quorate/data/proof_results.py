@@ -8,6 +8,7 @@ from typing import Self
 
 from quorate.data.errors import Diagnostic, Exit, Span
 from quorate.data.liveness_proof import LivenessOutcome
+from quorate.data.next_steps import FalseElsewhere, MissingLemma
 from quorate.data.obligations import CompleteSearch, Diagnosis, IncompleteUses
 from quorate.data.proof_scope import ProofScope
 from quorate.data.property_kinds import PropertyKind
@@ -102,6 +103,12 @@ class ProofResult(Renderable):
     incomplete_uses: tuple[IncompleteUses, ...] = ()
     mistranslation: Mistranslation | None = None
     """The fault in Quorate's encoding for which a parameterized proof was withdrawn."""
+    weak_spots: tuple[Diagnostic, ...] = ()
+    """The constructs that a failed parameterized proof had to ignore, or could encode only weakly."""
+    missing_lemma: MissingLemma | None = None
+    false_elsewhere: FalseElsewhere | None = None
+    only_at: tuple[tuple[str, int], ...] = ()
+    """The parameters that a parameterized proof was meant to cover, but covers only at these values."""
 
     @property
     def missing(self) -> tuple[str, ...]:

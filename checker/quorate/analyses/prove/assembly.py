@@ -11,7 +11,9 @@ from quorate.analyses.prove.history_failures import require_total_history
 from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import join_names
+from quorate.data.obligations import Diagnosis, FailedObligation
 from quorate.data.proof_results import ProofResult
+from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
@@ -23,9 +25,10 @@ from quorate.search.verdicts import fault_result
 
 
 def assemble_result(
-    build: ModelBuild, selection: GoalSelection, best: ProofAttempt, required: Sequence[str]
+    build: ModelBuild, selection: GoalSelection, best: ProofAttempt, required: Sequence[str], optional: Sequence[str]
 ) -> ProofResult:
-    """Return the result of an attempt that had to cover all values of the `required` parameters. Cache its proofs."""
+    """Return the result of an attempt that had to cover all values of the `required` parameters, and was meant to cover
+    those of the `optional` ones. Cache its proofs."""
     result = require_total_history(build.model, best.to_result(selection.goals))
     inferred = _used_lemmas(selection, best)
     if selection.is_cacheable:
@@ -36,7 +39,25 @@ def assemble_result(
         hint = f"Give {join_names(required)} a value to prove the properties for that instance."
         result = replace(result, refused=tuple(replace(diagnostic, hint=hint) for diagnostic in result.refused))
     is_smallest = best.build is not build and not best.is_enlarged
-    return replace(result, is_smallest=is_smallest, found=inferred, step_labels=step_labels(build.model))
+    only_at = tuple((name, value) for name, value in result.scope.fixed if name in optional and result.scope.free)
+    return replace(
+        result, is_smallest=is_smallest, found=inferred, step_labels=step_labels(build.model), only_at=only_at
+    )
+
+
+def with_false_lemmas(result: ProofResult, false_lemmas: Sequence[FailedObligation]) -> ProofResult:
+    """Add the lemmas that a search has violated. Unless the proof succeeds without them, they are its diagnosis."""
+    if not false_lemmas:
+        return result
+    lemmas = list(result.lemmas)
+    for lemma in false_lemmas:
+        assert lemma.trace is not None
+        kind: PropertyKind = "step_invariant" if lemma.trace.kind == "step_invariant" else "invariant"
+        lemmas.append(PropertyResult(lemma.property, kind, Violated(lemma.trace), lemma.doc, proof=Proof("violated")))
+    result = replace(result, lemmas=tuple(lemmas))
+    if not isinstance(result.verdict, Inconclusive):
+        return result
+    return replace(result, diagnosis=Diagnosis(tuple(false_lemmas)), missing_lemma=None)
 
 
 def _used_lemmas(selection: GoalSelection, best: ProofAttempt) -> tuple[FoundLemma, ...]:

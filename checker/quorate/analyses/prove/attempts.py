@@ -80,6 +80,7 @@ class ProofAttempt:
             refused=general.unsupported,
             mistranslation=general.mistranslation,
             gaps=general.gaps,
+            weak_spots=general.weak_spots,
             incomplete_uses=general.incomplete_uses,
             instance_gaps=self.instance.gaps,
             diagnosis=self.diagnosis,

@@ -58,6 +58,14 @@ class ReachableSet:
             violated = self._step_violations | _violation_traces(self._full_exploration)
         return next((name for name in violated if name in names), None)
 
+    def first_violation_trace(self, names: Container[str]) -> Trace | None:
+        """Return a shortest trace that violates one of the properties `names`, or None if the search finds none."""
+        name = self.first_violated(names)
+        if name is None:
+            return None
+        first = _violation_traces(self._first_violation_search)
+        return first[name]() if name in first else self.violation_trace(name)
+
     def violation_trace(self, name: str) -> Trace | None:
         """Return a shortest trace that violates the named property, or None if the search finds none."""
         violated = self._step_violations | _violation_traces(self._full_exploration)

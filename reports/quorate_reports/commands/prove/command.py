@@ -43,10 +43,10 @@ from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
 from quorate_reports.commands.prove.assumptions import skipped_property_lines
 from quorate_reports.commands.prove.lemmas import lemma_search_exit_code, lemma_search_to_data, write_lemma_search
 from quorate_reports.commands.prove.save_lemmas import save_lemmas, validate_save_path
-from quorate_reports.commands.prove.text import write_proof, write_proof_headline
+from quorate_reports.commands.prove.text import shown_missing_lemma, write_proof, write_proof_headline
 from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.formats.proof_json import proof_result_to_data, skipped_to_data
-from quorate_reports.text.console import BAD, TextPage
+from quorate_reports.text.console import BAD, WARN, TextPage
 from quorate_reports.text.result import counterexamples, write_bmc_report
 
 if TYPE_CHECKING:
@@ -55,6 +55,7 @@ if TYPE_CHECKING:
 
 DEFAULT_BMC_DEPTH = 10
 """The default maximum number of states in an execution for bounded model checking."""
+USEFUL_LEMMAS = "inferred_lemmas.py"
 
 
 @dataclass(frozen=True)
@@ -215,13 +216,16 @@ class ProveCommand:
         if result.diagnosis.error is not None:
             self.errors.line(("error: ", BAD), result.diagnosis.error, wraps=False)
         files = self._save_traces(counterexample_traces(result), reproduce, type(instance))
+        useful = () if (missing := shown_missing_lemma(result)) is None else missing.useful
+        if useful and self.options.save is None:
+            files += self._save_useful_lemmas(instance, useful)
         if self.options.is_json:
             self._write_json(proof_result_to_data(result, reproduce=reproduce, files=files))
         elif self.options.quiet:
             write_proof_headline(self.page, result)
         else:
             write_proof(self.page, result, reproduce=reproduce, files=files, verbose=self.options.verbose)
-        self._save_lemmas(instance, result.found)
+        self._save_lemmas(instance, useful or result.found)
         return result.exit_code
 
     def _run_bmc(self, instance: Model, reproduce: str) -> int:
@@ -291,6 +295,16 @@ class ProveCommand:
             if not self.options.is_json:
                 self.page.line(f"Wrote {self.options.save}.")
 
+    def _save_useful_lemmas(self, instance: Model, lemmas: Sequence[FoundLemma]) -> tuple[Path, ...]:
+        """Save the lemmas of an unfinished proof beside its counterexample, and return the file."""
+        file = (self.options.folder or default_out_folder(self.options.model)) / USEFUL_LEMMAS
+        try:
+            save_lemmas(file, instance, lemmas)
+        except UsageError as error:
+            self.errors.line(("warning: ", WARN), error.message, wraps=False)
+            return ()
+        return (file,)
+
     def _save_traces(self, traces: Sequence[Trace], reproduce: str, model: type[Model]) -> tuple[Path, ...]:
         folder = self.options.folder or default_out_folder(self.options.model)
         source = trace_source(self.options.model, self.options.faults)
@@ -306,10 +320,14 @@ class ProveCommand:
 
 def counterexample_traces(result: ProofResult) -> list[Trace]:
     """Return the counterexample or CTI trace of each unproved property and lemma that has one."""
+    traces = []
+    if result.false_elsewhere is not None and not isinstance(result.verdict, Violated):
+        traces.append(result.false_elsewhere.trace)
+    if (missing := shown_missing_lemma(result)) is not None:
+        return [missing.trace, *traces]
     if result.diagnosis.obligations:
         # The other counterexamples to induction are only consequences of these.
-        return [obligation.trace for obligation in result.diagnosis.obligations if obligation.trace is not None]
-    traces = []
+        return [*(item.trace for item in result.diagnosis.obligations if item.trace is not None), *traces]
     for item in (*result.properties, *result.lemmas):
         if isinstance(item.verdict, Violated):
             traces.append(item.verdict.trace)

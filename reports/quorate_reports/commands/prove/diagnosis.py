@@ -38,8 +38,9 @@ def write_diagnosis(page: TextPage, result: ProofResult) -> None:
         page.line((f"{kind} for {printable(traced.property)}:", BOLD))
         page.blank()
         write_trace(page, traced.trace)
-    page.blank()
-    page.line(f"To rerun one lemma, add `--only {printable(obligations[0].property)}`.")
+    if all(item.name != obligations[0].property for item in result.properties):
+        page.blank()
+        page.line(f"To rerun one lemma, add `--only {printable(obligations[0].property)}`.")
 
 
 def obligation_headline(obligation: FailedObligation) -> str:
@@ -80,7 +81,7 @@ def explain_obligation(obligation: FailedObligation, result: ProofResult) -> Ite
             )
         case Finding.NO_SMALL_COUNTEREXAMPLE:
             yield "z3 found neither a proof nor a counterexample in small instances. The prover may be at its limit."
-            if obligation.actions:
+            if _breaks_several_lemmas(obligation, result):
                 yield "If an edit fused two steps, put checkpoint(fact) between them, with the second step's guard."
         case _:
             assert_never(obligation.finding)
@@ -90,6 +91,14 @@ def explain_obligation(obligation: FailedObligation, result: ProofResult) -> Ite
             f"{place} writes {bypass.variable} without {bypass.hook}(), which updates the history variable "
             f"{bypass.history}. Call {bypass.hook}() there, or update {bypass.history} too."
         )
+
+
+def _breaks_several_lemmas(obligation: FailedObligation, result: ProofResult) -> bool:
+    """Return True if z3 gives up on a lemma and on something else after one action, as it does after a fused step."""
+    goals = {item.name for item in result.properties}
+    stuck = [other for other in result.diagnosis.obligations if other.finding is Finding.NO_SMALL_COUNTEREXAMPLE]
+    alike = [other.property for other in stuck if set(other.actions) & set(obligation.actions)]
+    return len(alike) > 1 and not goals.issuperset(alike)
 
 
 def describe_complete_search(search: CompleteSearch) -> str:

@@ -6,7 +6,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from quorate.data.errors import join_names
+from quorate.data.next_steps import MissingLemma
 from quorate.data.nouns import pluralize
+from quorate.data.obligations import Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import (
     LemmasTimedOut,
@@ -32,6 +34,7 @@ from quorate.data.verdict import (
 from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, write_diagnosis
 from quorate_reports.commands.prove.liveness import write_liveness
+from quorate_reports.commands.prove.next_steps import write_blockers, write_false_elsewhere, write_missing_lemma
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
@@ -83,20 +86,17 @@ def write_proof(
             )
         _write_parameterized_failure(page, result)
     is_repeated = _first_failed(result.gaps) == _first_failed(result.instance_gaps)
-    is_explained = is_repeated or isinstance(result.verdict, Violated) or result.diagnosis.obligations
+    is_diagnosed = result.diagnosis.obligations or result.missing_lemma is not None
+    is_explained = is_repeated or isinstance(result.verdict, Violated) or is_diagnosed
     if _has_failed_lemma(result, result.instance_gaps) and not is_explained:
         _write_gaps(page, "first failure at this size", result.instance_gaps)
     if result.complete_search is not None and not isinstance(result.verdict, Violated):
         page.line(describe_complete_search(result.complete_search), indent=2, hang=2)
     write_assumptions(page, result, verbose=verbose)
+    if result.false_elsewhere is not None:
+        write_false_elsewhere(page, result.false_elsewhere, shows_trace=isinstance(result.verdict, Violated))
     _write_inferred_lemmas(page, result)
-    if result.step_labels and result.refused and result.refused[0].hint and isinstance(result.verdict, Inconclusive):
-        # No lemmas were inferred, so the counterexamples to induction are not informative.
-        page.line(printable(result.refused[0].hint), indent=2)
-    elif result.diagnosis.obligations:
-        write_diagnosis(page, result)
-    else:
-        write_proof_body(page, result)
+    _write_details(page, result)
     write_liveness(page, result.liveness)
     if files:
         page.blank()
@@ -104,6 +104,40 @@ def write_proof(
     if reproduce:
         page.blank()
         page.verbatim(f"reproduce: {reproduce}")
+
+
+def _write_details(page: TextPage, result: ProofResult) -> None:
+    """Write the proofs, and the most specific explanation of those that are missing."""
+    is_open = isinstance(result.verdict, Inconclusive)
+    if result.step_labels and result.refused and result.refused[0].hint and is_open:
+        # No lemmas were inferred, so the counterexamples to induction are not informative.
+        page.line(printable(result.refused[0].hint), indent=2)
+        return
+    missing = shown_missing_lemma(result)
+    if missing is None and result.diagnosis.obligations:
+        write_diagnosis(page, result)
+    elif missing is None and not (result.refused and is_open and result.why_no_lemmas is None):
+        write_proof_body(page, result)
+    else:
+        page.blank()
+        _write_proof_table(page, result)
+    if isinstance(result.verdict, Violated):
+        return
+    if result.refused and not result.step_labels:
+        verb = "prevents" if len(result.refused) == 1 else "prevent"
+        write_blockers(
+            page, f"{pluralize(len(result.refused), 'construct')} {verb} a proof for any size:", result.refused
+        )
+    if result.weak_spots and not result.step_labels:
+        write_blockers(page, "The proof for any size could not make full use of this code:", result.weak_spots)
+    if missing is not None:
+        write_missing_lemma(page, missing, has_timed_out=isinstance(result.why_no_lemmas, LemmasTimedOut))
+
+
+def shown_missing_lemma(result: ProofResult) -> MissingLemma | None:
+    """Return the missing lemma, unless a lemma is false or the state has variables that Quorate has generated."""
+    is_false = any(obligation.finding is Finding.FALSE for obligation in result.diagnosis.obligations)
+    return None if is_false or result.step_labels else result.missing_lemma
 
 
 def write_proof_headline(page: TextPage, result: ProofResult) -> None:
@@ -125,14 +159,30 @@ def proof_headline(result: ProofResult) -> str:
         case Vacuous(reason):
             return printable(reason[:1].upper() + reason[1:])
         case Proved() | Holds() | HoldsWithinBounds():
-            names = [printable(item.name) for item in result.properties]
-            subject = f"{names[0]} is" if len(names) == 1 else f"{len(names)} properties are"
-            general = generalized_properties(result)
-            caveat = format_assumptions(item.proof for item in result.properties)
-            if not general or is_fully_parameterized(result):
-                return f"{subject} proved {format_scope(result.scope) if general else 'for runs of any length'}{caveat}"
-            subset = join_names(general) if len(general) < 3 else f"{len(general)} of them"
-            return f"{subject} proved, {subset} {format_scope(result.scope)}{caveat}"
+            return _proved_headline(result) + format_assumptions(item.proof for item in result.properties)
+
+
+def _proved_headline(result: ProofResult) -> str:
+    """State what is proved, starting with the weakest scope."""
+    names = [printable(item.name) for item in result.properties]
+    general = generalized_properties(result)
+    subject = f"{names[0]} is" if len(names) == 1 else f"{len(names)} properties are"
+    if not general:
+        return f"{subject} proved for runs of any length{', at one size only' if _has_size(result) else ''}"
+    scope = format_scope(result.scope)
+    if result.only_at:
+        scope = f"only with {join_names([f'{printable(name)}={value}' for name, value in result.only_at])}, {scope}"
+    if is_fully_parameterized(result):
+        return f"{subject} proved {scope}"
+    fixed = [name for name in names if name not in general]
+    verb = "is" if len(fixed) == 1 else "are"
+    others = join_names(general) if len(general) < 3 else f"{len(general)} others"
+    return f"{join_names(fixed)} {verb} proved at one size only, and {others} {scope}"
+
+
+def _has_size(result: ProofResult) -> bool:
+    """Return True if the model has a number of nodes or another integer parameter."""
+    return any(item.proof is not None and item.proof.scope.fixed for item in result.properties)
 
 
 def generalized_properties(result: ProofResult) -> list[str]:
@@ -147,11 +197,11 @@ def is_fully_parameterized(result: ProofResult) -> bool:
 
 def _write_parameterized_failure(page: TextPage, result: ProofResult) -> None:
     """Explain why a proof, or part of it, holds only for the current parameter values."""
-    if result.refused:
+    if result.refused and result.step_labels:
         first = result.refused[0]
         location = f"{Path(first.span.path).name}:{first.span.line}: " if first.span else ""
         page.line((printable(f"no parameterized proof: {location}{first.message}"), DIM), indent=2, hang=2)
-    if result.diagnosis.obligations:
+    if result.diagnosis.obligations or result.missing_lemma is not None:
         return
     if _has_failed_lemma(result, result.gaps):
         _write_gaps(page, "first failure of the parameterized proof", result.gaps)
@@ -200,7 +250,8 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
             page.line(printable(lemma.sentence), indent=2, hang=2)
             page.line((printable(lemma.condition), BOLD), indent=6, hang=2)
     # An unblocked CTI is not reported here; `_write_unproved` shows it with its trace.
-    if isinstance(result.why_no_lemmas, OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) and not result.refused:
+    is_explained = result.refused or shown_missing_lemma(result) is not None
+    if isinstance(result.why_no_lemmas, OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) and not is_explained:
         page.blank()
         text = printable(describe_failure(result.why_no_lemmas))
         # Do not capitalize a message that starts with a property name.
@@ -208,13 +259,16 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
             f"{text if isinstance(result.why_no_lemmas, OnlyInstanceProved) else text[:1].upper() + text[1:]}.",
             indent=2,
         )
-        page.line(_inference_hint(result.why_no_lemmas), indent=2)
+        if not result.weak_spots:
+            page.line(_inference_hint(result.why_no_lemmas), indent=2)
 
 
 def _inference_hint(failure: OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) -> str:
     """Suggest a next step after lemma inference has failed."""
-    if isinstance(failure, OnlyInstanceProved) and failure.action:
-        return f"Write an invariant for what {printable(failure.action)} relies on, and add it to `lemmas`."
+    if isinstance(failure, OnlyInstanceProved):
+        return (
+            "No sampled size has a counterexample to induction. Check a larger one, or restate the invariants for z3."
+        )
     return "Raise `--max-time` to search for more lemmas."
 
 

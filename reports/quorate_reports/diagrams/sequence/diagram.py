@@ -29,6 +29,7 @@ from quorate_reports.diagrams.sequence.message_matching import (
     match_messages,
 )
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in, node_state
+from quorate_reports.text.nearest_state import describe_difference, unreachable_parts
 from quorate_reports.text.values import (
     Change,
     LabeledValue,
@@ -186,6 +187,8 @@ class SequenceDiagram:
     reasons: tuple[str, ...]
     is_witness: bool
     is_false: bool
+    marks_difference: bool = False
+    """True if the milestones of the first row say how it differs from the nearest reachable state."""
     shows_initial_state: bool = False
     loop: int | None = None
     returns: bool = False
@@ -264,6 +267,7 @@ class _DiagramBuilder:
             is_witness=trace.kind in WITNESS_KINDS,
             is_false=has_false_condition(trace),
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
+            marks_difference=trace.nearest_state is not None,
             loop=trace.loop,
             returns=trace.returns(),
             divergence=trace.divergence,
@@ -358,12 +362,17 @@ class _DiagramBuilder:
             failure=step.failure,
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
-            milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
+            milestones=self._milestones(number, step),
             is_titled=bool(step.title),
             lane_values=values,
             is_new=self.trace.is_new_step(number),
             is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )
+
+    def _milestones(self, number: int, step: StepData) -> tuple[str, ...]:
+        if number == 0 and (differences := unreachable_parts(self.trace)):
+            return tuple(map(describe_difference, differences))
+        return tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number))
 
     def _leaves_unchanged(self, number: int, lane: int) -> bool:
         """Return True if the node on a lane has state of its own, and step `number` changes none of it."""

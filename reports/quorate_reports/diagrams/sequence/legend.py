@@ -10,6 +10,7 @@ from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, framed, paragraph
+from quorate_reports.text.nearest_state import NEAREST_STATE
 from quorate_reports.text.values import printable
 
 ARROW_MEANINGS = {
@@ -71,7 +72,10 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     if any(row.lane is not None and set(row.writes) - {row.lane} for row in unprompted):
         yield _line(link(0, SAMPLE_WIDTH - 3, 7, is_write=True)), "writes"
     if any(row.milestones for row in rows):
-        yield framed(paragraph("◆", SAMPLE_WIDTH, "inverse"), "milestone"), "milestone"
+        yield (
+            framed(paragraph("◆", SAMPLE_WIDTH, "inverse"), "milestone"),
+            NEAREST_STATE if diagram.marks_difference else "milestone",
+        )
     if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
     if any(row.is_last_write for row in rows):

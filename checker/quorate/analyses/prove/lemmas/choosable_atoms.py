@@ -22,7 +22,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.types import NodeType
 
-NODE_COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
+NODE_COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+(?: // 2)?)")
 
 
 @dataclass(frozen=True)

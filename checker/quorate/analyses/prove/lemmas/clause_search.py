@@ -23,6 +23,7 @@ from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.language.generated_steps import step_label
 from quorate.language.properties.base import Property
+from quorate.language.state import State
 from quorate.language.types import Type
 
 MAX_CANDIDATES, MAX_LEMMAS_PER_CTI = 40, 8
@@ -137,10 +138,10 @@ class ClauseSearch:
         status = f"{len(self.lemmas)} found, {step} does not yet preserve {name}"
         self.on_progress(f"inferring lemmas: {status}")
 
-    def _first_non_inductive(self, claims: Sequence[Claim]) -> Claim | None:
-        """Return the first claim that is not inductive relative to all of `claims`, or None."""
+    def _first_non_inductive(self, claims: Sequence[Claim], among: Sequence[Claim] | None = None) -> Claim | None:
+        """Return the first claim, or the first `among` some, that is not inductive relative to `claims`, or None."""
         assumed = set(claims)
-        for claim in claims:
+        for claim in claims if among is None else among:
             if claim not in self._support or not self._support[claim] <= assumed:
                 if self.checker.has_cti(claim, claims):
                     return claim
@@ -245,6 +246,21 @@ class ClauseSearch:
                 rest = self.inductive_subset([other for other in lemmas if other != lemma])
                 lemmas = lemmas if rest is None else rest
         return lemmas
+
+    def supported_lemmas(self) -> dict[Clause, frozenset[Claim]]:
+        """Return the most lemmas that are inductive if all properties hold, each with the claims that it needs."""
+        lemmas = list(reversed(self.lemmas))
+        properties = range(len(self.properties))
+        while (failed := self._first_non_inductive([*properties, *lemmas], lemmas)) is not None:
+            assert not isinstance(failed, int)
+            lemmas.remove(failed)
+        return {lemma: self._support[lemma] for lemma in reversed(lemmas)}
+
+    def excluding_lemmas(self, state: State) -> list[Clause]:
+        """Return the lemmas that are false in a state, the most readable first."""
+        rows = self.table.state_rows(self.table.codec.encode(state), self.table.assignments)
+        false = (c for c in self.lemmas if np.logical_and.reduce([rows[:, atom] != sign for atom, sign in c]).any())
+        return sorted(false, key=self.finder.cost)
 
     def inductive_subset(self, lemmas: list[Clause]) -> list[Clause] | None:
         """Drop non-inductive lemmas until a fixed point (Houdini). Return the rest, or None if a goal fails."""

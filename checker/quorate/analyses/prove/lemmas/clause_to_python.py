@@ -26,7 +26,7 @@ def clause_to_lemma(clause: Clause, vocabulary: Vocabulary, name: str) -> FoundL
             del loops[index]
             loops[index] = f"for {index} in range({match[1]})"
             given, then = (_drop_conjunct(match[0].removesuffix(" and "), side) for side in (given, then))
-    return _format_lemma(name, " and ".join(map(_as_conjunct, given)), _join_with_or(then), list(loops.values()), doc)
+    return format_lemma(name, " and ".join(map(_as_conjunct, given)), _join_with_or(then), list(loops.values()), doc)
 
 
 def _split_implication(clause: Clause, vocabulary: Vocabulary) -> tuple[list[str], list[str]]:
@@ -46,7 +46,8 @@ def _drop_conjunct(conjunct: str, conditions: list[str]) -> list[str]:
     return [text.removeprefix(f"{conjunct} and ") for text in conditions if text != conjunct]
 
 
-def _format_lemma(name: str, given: str, then: str, loops: list[str], sentence: str) -> FoundLemma:
+def format_lemma(name: str, given: str, then: str, loops: list[str], sentence: str) -> FoundLemma:
+    """Write the invariant that `given` implies `then` in all iterations of `loops`. Either side may be empty."""
     member = re.fullmatch(r"(\w+|m\.\w+\([^()]*\)) in ([\w.\[\]]+)", given)
     negation = f"{member[1]} not in {member[2]}" if member else f"not ({given})" if " " in given else f"not {given}"
     if not loops:

@@ -128,15 +128,30 @@ class ConsecutionChecker:
 
     # -- queries
 
-    def has_cti(self, claim: Claim, assumed: Iterable[Claim], action: int | None = None) -> bool:
-        """Return True if a step can violate `claim` given `assumed`. Then read `last_cti`, otherwise `unsat_core`."""
+    def has_cti(
+        self, claim: Claim, assumed: Iterable[Claim], action: int | None = None, switches: Sequence[Any] = ()
+    ) -> bool:
+        """Return True if a step can violate `claim` given `assumed`. Then read `last_cti`, otherwise `unsat_core`.
+
+        The formulas of the `switches` are assumed too.
+        """
         labels = [self._assumption_literal(BEFORE, other) for other in assumed if not self._is_step_invariant(other)]
         taken = [] if action is None else [self._taken[action]]
-        if self._is_satisfiable([self._assumption_literal(AFTER, claim), *taken, *labels]):
+        if self._is_satisfiable([self._assumption_literal(AFTER, claim), *taken, *labels, *switches]):
             return True
         core = (self._claim_by_label.get(label.get_id()) for label in self._solver.unsat_core())
         self.unsat_core = frozenset(other for other in core if other is not None)
         return False
+
+    def new_switch(self, formula: BoolTerm) -> Any:
+        """Return a literal with which `has_cti` assumes a formula."""
+        literal = z3.FreshBool("switch", self.context)
+        self._solver.add(z3.Implies(literal, self._translate_to_context(formula)))
+        return literal
+
+    def core_literals(self) -> set[int]:
+        """Return the z3 ids of the literals that the last unsatisfiable query depended on."""
+        return {literal.get_id() for literal in self._solver.unsat_core()}
 
     def is_inductive(self, clause: Clause, assumed: Iterable[Claim]) -> bool:
         """Return True if a clause is inductive relative to `assumed`. Its encoding is not kept, as most are

@@ -3,24 +3,31 @@ richer vocabulary."""
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
 from quorate.analyses.prove.lemmas.clause_to_python import clause_to_lemma
+from quorate.analyses.prove.lemmas.missing_lemma import find_missing_lemma
 from quorate.analyses.prove.lemmas.parameterized_support import SupportingLemmaFinder
 from quorate.analyses.prove.lemmas.samples import MAX_STATES
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, load_lemmas
 from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabulary_schedule
 from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, WorkBudget
+from quorate.analyses.prove.parameterized.parametric_model import protocol_settings
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
+from quorate.data.next_steps import MissingLemma
 from quorate.data.reasons.parameterized import InferenceFailure, LemmasTimedOut, NoLemmaBlocksCti, OnlyInstanceProved
 from quorate.data.results import FoundLemma
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
+
+EXPLANATION_SECONDS = 6.0
+"""The work for explaining a failure, after the search has used up its budget."""
 
 
 class LemmaInference:
@@ -42,18 +49,20 @@ class LemmaInference:
     ) -> None:
         self.build, self.goals = build, goals
         self.spaces, self.budget, self.on_progress = spaces, budget, on_progress
-        self.fixed: tuple[str, ...] = ()
+        # A lemma may depend on the value of a timeout or quorum size that the proof does not generalize.
+        self.fixed = tuple(name for name in protocol_settings(build.model) if name not in free)
         self.free = free
         self.properties = [*goals, *auxiliary]
         self.lemmas: list[Property] = []
         self.rendered: tuple[FoundLemma, ...] = ()
         self.failure: InferenceFailure | None = LemmasTimedOut()
         self._goals_proved = 0
+        self._latest: ClauseSearch | None = None
 
     def run(self) -> None:
         """Search until all goals are proved, the vocabularies are exhausted, or the budget runs out."""
         try:
-            self.fixed = tuple(self._essential_node_counts())
+            self.fixed += tuple(self._essential_node_counts())
             self.free = [name for name in self.free if name not in self.fixed]
             self._try_vocabularies()
         except (BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
@@ -61,6 +70,18 @@ class LemmaInference:
         except LoadError:
             # Some models that z3 can prove cannot be sampled, because their states cannot be packed.
             self.failure = None
+
+    def explain(self) -> MissingLemma | None:
+        """Return the counterexample to induction that a failed search leaves, or None. This has its own budget."""
+        search = self._latest
+        if search is None or self.failure is None:
+            return None
+        self.on_progress("looking for the nearest counterexample to induction")
+        self.budget.remaining = EXPLANATION_SECONDS
+        name = next(self._unused_names("missing_lemma", "missing_lemma_{}"))
+        with suppress(BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
+            return find_missing_lemma(search, lambda clauses: self._render_lemmas(clauses, search.vocabulary), name)
+        return None
 
     def _essential_node_counts(self) -> Iterator[str]:
         """Yield the literal node counts that must stay fixed: one more node violates a goal or fails to load."""
@@ -81,6 +102,7 @@ class LemmaInference:
             search = ClauseSearch(samples, vocab, self.properties, goals, self.budget, self.on_progress, sliced=sliced)
             if previous is not None:
                 search.adopt_lemmas(previous)
+            self._latest = search
             search.run()
             previous = self._prove_or_enlarge(search)
             if self.failure is None:
@@ -93,6 +115,7 @@ class LemmaInference:
             return search
         with suppress(LoadError):
             for larger in search.at_larger_sizes():
+                self._latest = larger
                 larger.run()
                 if larger.lemmas != search.lemmas or larger.failures:
                     return self._prove_or_enlarge(larger)
@@ -145,7 +168,11 @@ class LemmaInference:
 
     def _render_lemmas(self, clauses: Sequence[Clause], vocabulary: Vocabulary) -> tuple[FoundLemma, ...]:
         """Render clauses as lemmas called `lemma_N`, skipping names that the model already uses."""
-        model = self.build.model
-        taken = {prop.name for prop in (*self.properties, *model._meta.model_properties(), *model._meta.model_lemmas())}
-        names = (name for number in range(1, 10**6) if (name := f"lemma_{number}") not in taken)
+        names = self._unused_names("lemma_1", "lemma_{}")
         return tuple(clause_to_lemma(clause, vocabulary, name) for clause, name in zip(clauses, names, strict=False))
+
+    def _unused_names(self, first: str, numbered: str) -> Iterator[str]:
+        meta = self.build.model._meta
+        taken = {prop.name for prop in (*self.properties, *meta.model_properties(), *meta.model_lemmas())}
+        names = itertools.chain([first], map(numbered.format, itertools.count(2)))
+        return (name for name in names if name not in taken)

@@ -10,7 +10,8 @@ from quorate.analyses.prove.lemmas.integer_sorts import is_same_sort, parameters
 from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, negate, rename_variables
 from quorate.language.types import IntType, NodeType, SetType, Type
 
-QUORUM_TEST = re.compile(r"(\d+ \* )?(?:len|sum)\(.*\) (>=|>) ((?:m\.\w+|[\d +*/()-])*m\.\w+(?:m\.\w+|[\d +*/()-])*)")
+CONSTANT_PART = r"(?:m\.\w+|len(?=\(m\.[A-Z]\w*\))|[\d +*/()-])"
+QUORUM_TEST = re.compile(rf"(\d+ \* )?(?:len|sum)\(.*\) (>=|>) ({CONSTANT_PART}*m\.\w+{CONSTANT_PART}*)")
 """A comparison of a count with an expression over the model's constants."""
 
 

@@ -39,6 +39,7 @@ class StateSample:
         reachable = spaces.reachable(build, budget.deadline.remaining, max_states)
         search, rng = reachable.search, np.random.default_rng(3)
         self.build, self.kernel = build, search.kernel
+        self.is_complete = reachable.is_complete
         states = rng.permutation(_copy_states(search.store))
         budget.spend(len(states), STATE_RATE)
         if not reachable.is_complete:

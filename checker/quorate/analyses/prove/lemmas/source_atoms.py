@@ -15,7 +15,7 @@ from quorate.analyses.prove.lemmas.bound_variables import derived_integers
 from quorate.analyses.prove.lemmas.helper_calls import helper_applications, is_boolean_expression
 from quorate.analyses.prove.lemmas.inlining import HelperInliner
 from quorate.analyses.prove.lemmas.integer_sorts import with_declared_types
-from quorate.analyses.prove.lemmas.quorum_atoms import QUORUM_TEST
+from quorate.analyses.prove.lemmas.ir_to_python import LOOP_VARIABLES
 from quorate.analyses.prove.lemmas.vocabulary import AtomTemplate
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
@@ -24,8 +24,6 @@ from quorate.language.model import Model
 from quorate.language.properties.ltl import Predicate
 from quorate.language.types import BagType, EnumType, MapType, MessageType, NetworkType, SetType, Type
 
-LOOP_VARIABLES = ("one", "other", "another", "further")
-"""Names for the variables that a template binds itself. They never clash with a lemma's bound variables."""
 BUILTINS = ("any", "all", "sum", "len", "min", "max", "set")
 FREE_MARKER = re.compile(r"FREE(\d+)_")
 DOUBLE_PARENTHESES = re.compile(rf"\b(?:{'|'.join(BUILTINS)})\(\(")
@@ -82,15 +80,14 @@ class _TemplateExtractor:
             for leaf in _atomic_conditions(guard):
                 text = self._normalize_source(leaf, self_name, free)
                 if text is not None and _is_informative(leaf):
-                    yield _make_template(text, free, _readability_cost(leaf))
+                    yield make_template(text, free, _readability_cost(leaf))
             if (
                 isinstance(guard, ast.BoolOp)
                 and (text := self._normalize_source(guard, self_name, free))
                 and self._is_state_independent(text)
             ):
                 # For example, which nodes are neighbors.
-                yield _make_template(text, free, 1.0)
-        yield from self._from_branches(function, self_name, free)
+                yield make_template(text, free, 1.0)
         texts = ((guard, self._normalize_source(guard, self_name, free)) for guard in guards)
         conjuncts = [
             f"({text})" if isinstance(guard, ast.BoolOp) else text for guard, text in texts if text is not None
@@ -101,15 +98,7 @@ class _TemplateExtractor:
             if len(relevant) > 1 and domain is not None and domain not in self.model._meta.variables:
                 body = " and ".join(relevant).replace(f"FREE{index}_", LOOP_VARIABLES[-1])
                 if FREE_MARKER.search(body):
-                    yield _make_template(f"any({body} for {LOOP_VARIABLES[-1]} in m.{domain})", free, CALL_WEIGHT)
-
-    def _from_branches(self, function: SourceFunction, self_name: str, free: FreeTypes) -> Iterator[AtomTemplate]:
-        """Yield the quorum tests in an action's `if` statements. A quorum often persists once it has been reached."""
-        for branch in (node for node in function.nodes if isinstance(node, ast.If)):
-            for leaf in _atomic_conditions(self.inliner.inline(branch.test, self_name)):
-                text = self._normalize_source(leaf, self_name, free)
-                if text is not None and QUORUM_TEST.fullmatch(text):
-                    yield _make_template(text, free, CALL_WEIGHT)
+                    yield make_template(f"any({body} for {LOOP_VARIABLES[-1]} in m.{domain})", free, CALL_WEIGHT)
 
     def _is_state_independent(self, text: str) -> bool:
         return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model._meta.parameters(), *derived_integers(self.model)}
@@ -132,7 +121,7 @@ class _TemplateExtractor:
                 leaf = next(iter(_atomic_conditions(child)))
                 text = self._normalize_source(leaf, self_name, free)
                 if text is not None and (FREE_MARKER.search(text) or isinstance(leaf, ast.Compare)):
-                    yield _make_template(text, free, _readability_cost(leaf))
+                    yield make_template(text, free, _readability_cost(leaf))
             yield from self._from_subexpressions(child, self_name, free)
 
     def _element_type(self, node: ast.expr, self_name: str) -> Type | None:
@@ -154,13 +143,13 @@ class _TemplateExtractor:
         for call, free in helper_applications(self.model):
             condition = self.inliner.inline(call, "m")
             if is_boolean_expression(condition) and (text := self._normalize_source(condition, "m", free)) is not None:
-                yield _make_template(text, free, CALL_WEIGHT)
+                yield make_template(text, free, CALL_WEIGHT)
 
     def _normalize_source(self, node: ast.expr, self_name: str, free: FreeTypes) -> str | None:
         """Return source over `m` with free variables replaced by markers, or None if it uses any other name."""
         renamer = _TemplateRenamer(node, self_name, free, self.allowed_names)
-        text = ast.unparse(renamer.visit(ast.parse(ast.unparse(node), mode="eval").body))
-        return None if renamer.unsupported else _strip_double_parentheses(text)
+        text = unparse(renamer.visit(ast.parse(ast.unparse(node), mode="eval").body))
+        return None if renamer.unsupported else text
 
 
 class _TemplateRenamer(ast.NodeTransformer):
@@ -191,8 +180,9 @@ class _TemplateRenamer(ast.NodeTransformer):
         return node
 
 
-def _strip_double_parentheses(text: str) -> str:
-    """Remove the redundant parentheses that `ast.unparse` writes in `any((... for ...))`."""
+def unparse(node: ast.expr) -> str:
+    """Return the source of an expression, without the parentheses that `ast.unparse` adds in `any((... for ...))`."""
+    text = ast.unparse(node)
     for match in reversed(list(DOUBLE_PARENTHESES.finditer(text))):
         first = match.end() - 1
         depth, last = 1, first
@@ -204,7 +194,7 @@ def _strip_double_parentheses(text: str) -> str:
     return text
 
 
-def _make_template(text: str, free: FreeTypes, weight: float) -> AtomTemplate:
+def make_template(text: str, free: FreeTypes, weight: float) -> AtomTemplate:
     """Build a template by replacing the free variable markers in `text` with `{0}`, `{1}`, and so on."""
     used = list(dict.fromkeys(int(index) for index in FREE_MARKER.findall(text)))
     kinds = list(free.values())

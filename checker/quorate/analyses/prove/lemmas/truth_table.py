@@ -59,6 +59,7 @@ class TruthTable:
 
     def __init__(self, sample: StateSample, vocabulary: Vocabulary, budget: WorkBudget) -> None:
         self.compiled, self.vocabulary = CompiledVocabulary(sample.build, vocabulary), vocabulary
+        self.sample = sample
         self.codec, self._names = sample.kernel.codec, list(vocabulary.bound)
         self._sizes = {name: kind.cardinality for name, kind in self.compiled.bound.items()}
         self._dims = [tuple(self._sizes[name] for name in shape.names) for shape in vocabulary.shapes]

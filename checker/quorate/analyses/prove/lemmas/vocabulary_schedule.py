@@ -8,7 +8,9 @@ from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.choosable_atoms import choosable_templates
 from quorate.analyses.prove.lemmas.integer_sorts import parameters_in
 from quorate.analyses.prove.lemmas.linear_invariants import linear_equalities
+from quorate.analyses.prove.lemmas.nested_atoms import nested_atoms
 from quorate.analyses.prove.lemmas.quorum_atoms import existential_atoms, quorum_atoms, quorum_thresholds
+from quorate.analyses.prove.lemmas.quorum_tests import quorum_templates
 from quorate.analyses.prove.lemmas.samples import StateSample, collect_samples, grow_to_fit, larger_instances
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.analyses.prove.lemmas.type_atoms import Atom, AtomGenerator
@@ -35,6 +37,7 @@ def vocabulary_schedule(
     parameters. The flag is True if some atoms count the nodes that can still join a quorum. The atoms of
     `conditions` are included like those of the invariants."""
     cache, templates = dict[Atom, Property](), extract_templates(build.model, conditions)
+    templates += quorum_templates(build, templates)
     nodes = {*build.model._meta.node_counts(), *fixed}
     # In voting protocols, many clauses hold with three ballots but fail with four.
     sized = grow_to_fit(build, NODE_VARIABLES, nodes, IntType)
@@ -52,6 +55,7 @@ def vocabulary_schedule(
         quorums = quorum_thresholds(generator.bound, [template.text for template in templates])
         atoms = [
             *collect_atoms(generator, [*templates, *choosable]),
+            *(nested_atoms(generator) if rich else []),
             *([] if choosable and not rich else quorum_atoms(generator, quorums)),
         ]
         existential = list(existential_atoms(generator)) if rich else []

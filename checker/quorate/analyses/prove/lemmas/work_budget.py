@@ -19,6 +19,8 @@ HYPOTHESIS_RATE = 4_000
 """Hypotheses passed to parameterized z3 queries per second."""
 STATE_RATE = 1_000_000
 """States explored per second."""
+INSTANCE_RATE = 8
+"""Small instances compiled and searched per second."""
 
 
 class BudgetExhausted(Exception):  # noqa: N818 - an outcome, not an error

@@ -20,15 +20,18 @@ from quorate.analyses.prove.parameterized.statements import ParameterizedStep, e
 from quorate.analyses.prove.parameterized.step_parts import StepPart, split_action
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
+from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import read_set
-from quorate.data.errors import Diagnostic
+from quorate.data.errors import Diagnostic, Span
 from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
 from quorate.smt.encoding import unsupported_diagnostic
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 from quorate.smt.values import CannotEncode
+
+Explainer = Callable[["ModelFormulas", ir.ActionIR], Sequence[Diagnostic]]
 
 
 class UnsupportedTransaction(Diagnostic):
@@ -64,18 +67,25 @@ class ModelFormulas:
 
     # -- unsupported constructs
 
-    def step_errors(self) -> Iterator[Diagnostic]:
-        """Yield a diagnostic for each action, and one for the initial states, that cannot be encoded."""
+    def step_errors(self, explain: Explainer = lambda formulas, part: ()) -> Iterator[Diagnostic]:
+        """Yield diagnostics for the actions and the initial states that cannot be encoded.
+
+        An action has those that `explain` finds, or else one for its first unsupported construct.
+        """
         for number, action in enumerate(self.system.actions):
             if (error := _encoding_error(partial(self.parts, number))) is not None:
                 diagnostic = unsupported_diagnostic(error, self.system, action)
                 if (method := transaction_of(self.model, action.name)) is not None:
                     # The construct at fault is in the code generated for the statement.
                     message = f"cannot generalize the transaction {method}: its statements need fixed parameter values"
-                    diagnostic = UnsupportedTransaction(diagnostic.code, message, diagnostic.span, diagnostic.hint)
-                yield diagnostic
+                    yield UnsupportedTransaction(diagnostic.code, message, diagnostic.span)
+                else:
+                    yield from explain(self, action) or [diagnostic]
         if (error := _encoding_error(lambda: self.initial_steps)) is not None:
-            yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
+            yield Diagnostic("Q801", f"cannot encode the initial states: {error}", self._init_span(error), error.hint)
+
+    def _init_span(self, error: CannotEncode) -> Span | None:
+        return None if error.site is None else self.inits.sites[error.site].span
 
     def property_error(self, goal: int) -> Diagnostic | None:
         error = _encoding_error(partial(self.hypothesis, goal))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from textwrap import indent
 
 from quorate.smt.values import CannotEncode
 
@@ -17,7 +18,7 @@ class Refusal:
 
     @property
     def hint(self) -> str:
-        return f"{self.advice}: {self.example}"
+        return f"{self.advice}, as in:\n{indent(self.example, '    ')}"
 
     def error(self) -> CannotEncode:
         return CannotEncode(f"unsupported {self.construct}", hint=self.hint)

@@ -40,8 +40,9 @@ class ModelTheory(EncodingRegistry):
         self._counting: dict[int, tuple[Any, list[Callable[[], Any]]]] = {}
         """Each test for a majority or quorum that depends on no bound variable, with builders of its counting axioms,
         by z3 id."""
-        self.weaken: Callable[[refusals.Refusal], None] = lambda refusal: None
-        """The observer of constructs whose encoding is correct, but too weak for the usual arguments about them."""
+        self.weak_encodings: list[refusals.Refusal] = []
+        """The constructs so far whose encoding is correct, but too weak for the usual arguments about them."""
+        self.on_weak_encoding: Callable[[refusals.Refusal], None] = self.weak_encodings.append
 
     def node_sets(self, node: NodeType) -> NodeSets:
         """Return the sort of the sets of `node`, and declare it on first use."""

@@ -1,0 +1,211 @@
+"""The completion of a proof that the model's own lemmas leave open.
+
+One work budget covers all its stages: the search for parameter values at which a goal is false, lemma inference for the
+goals, and lemma inference for uses of None.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+
+from quorate.analyses.prove.attempts import ProofAttempt
+from quorate.analyses.prove.goals import GoalSelection
+from quorate.analyses.prove.lemma_test import find_false_lemmas
+from quorate.analyses.prove.lemmas.inference import LemmaInference
+from quorate.analyses.prove.lemmas.not_none import not_none_lemmas
+from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.options import ProofOptions
+from quorate.analyses.prove.other_values import OtherValues
+from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters, protocol_settings
+from quorate.analyses.prove.session import ProofSession
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError
+from quorate.data.next_steps import FalseElsewhere, MissingLemma
+from quorate.data.obligations import Diagnosis, Finding
+from quorate.data.reasons.parameterized import InferenceFailure
+from quorate.data.results import FoundLemma
+from quorate.data.verdict import Proved, Violated
+from quorate.host.cache import CacheEntry
+from quorate.host.deadline import Deadline
+from quorate.language.properties.base import Property
+from quorate.smt.cache_key import solver_cache_entry
+from quorate.smt.query_files import saving_queries
+
+
+class ProofCompletion:
+    """The `best` attempt so far, the `selection` with its inferred lemmas, and what is known about the rest."""
+
+    def __init__(
+        self,
+        session: ProofSession,
+        build: ModelBuild,
+        options: ProofOptions,
+        selection: GoalSelection,
+        best: ProofAttempt,
+    ) -> None:
+        self.session = session
+        self.build = build
+        self.options = options
+        self.selection = selection
+        self.best = best
+        self.optional = tuple(options.for_any)
+        """The parameters that the proof still tries to generalize, although it need not."""
+        time_left = None if session.deadline is None else session.deadline - time.perf_counter()
+        self.budget = WorkBudget(options.lemma_time, Deadline(time_left, session.spaces.interrupted))
+        self.why_no_lemmas: InferenceFailure | None = None
+        self.missing_lemma: MissingLemma | None = None
+        self.false_elsewhere: FalseElsewhere | None = None
+
+    def run(self, *, has_false_lemma: bool) -> None:
+        self._narrow_scope()
+        if self._may_infer() and not (has_false_lemma and self._earlier_failure().read() is not None):
+            self._infer_for_goals()
+        if isinstance(self.best.verdict, Proved):
+            self._rule_out_none()
+
+    def findings(self) -> dict[str, object]:
+        """Return the fields of `ProofResult` that explain an incomplete proof."""
+        return {
+            "why_no_lemmas": self.why_no_lemmas,
+            "missing_lemma": self.missing_lemma,
+            "false_elsewhere": self.false_elsewhere,
+        }
+
+    def _open_goals(self) -> list[Property]:
+        """Return the goals without a parameterized proof or, if none is possible, without any proof."""
+        general = self.best.general
+        proved = {result.name for result in general.goals}
+        if not general.parameters or general.is_out_of_reach:
+            proved = {name for name, result in self.best.goal_results.items() if isinstance(result.verdict, Proved)}
+        return [prop for prop in self.session.goals if prop.name not in proved]
+
+    def _attempt(self) -> ProofAttempt:
+        return self.session.attempt_proof(self.build, self.options.unbounded, self.optional, self.options.explore_time)
+
+    # -- other parameter values
+
+    def _narrow_scope(self) -> None:
+        """If a goal is false for other timeouts or quorum sizes, generalize only the remaining parameters."""
+        # The instances of a model whose lemmas have `uses` take too long to compile.
+        is_large = any(prop.uses is not None for prop in self.session.candidates)
+        proved = {result.name for result in self.best.general.goals}
+        names = [prop.name for prop in self.session.goals if prop.name not in proved]
+        if not names or is_large or self.best.general.is_out_of_reach:
+            return
+        free = [name for name in self.optional if name not in self.options.unbounded]
+        free += [name for name in self.options.unbounded if name in node_count_parameters(self.build.model)]
+        others = OtherValues(self.build, names, free, self.session.spaces, self.budget)
+        if isinstance(self.best.verdict, Violated):
+            self.false_elsewhere = others.explain(self.best.verdict.trace)
+            return
+        self.false_elsewhere = others.find_violation()
+        if self.false_elsewhere is not None:
+            self.optional = tuple(name for name in self.optional if name not in protocol_settings(self.build.model))
+            self.best = self._attempt()
+
+    # -- lemmas
+
+    def _may_infer(self) -> bool:
+        attempt, required = self.best, self.options.unbounded
+        general = attempt.general
+        if general.mistranslation is not None and (required or general.mistranslation.is_shared):
+            return False
+        # No lemma leads to a required parameterized proof if a construct cannot be encoded.
+        if required and general.unsupported:
+            return False
+        is_violated = any(isinstance(result.verdict, Violated) for result in attempt.goal_results.values())
+        # Lemmas with `uses` are tuned to each other, and inference cannot stand in for one that is false.
+        tuned = {prop.name for prop in self.session.candidates if prop.uses is not None}
+        is_broken = any(
+            item.finding is Finding.FALSE and item.property in tuned for item in attempt.diagnosis.obligations
+        )
+        return bool(self._open_goals()) and not (is_violated or is_broken or self.session.stopped())
+
+    def _earlier_failure(self) -> CacheEntry:
+        """Return the entry that exists if inference has failed with these hypotheses.
+
+        A user who then adds a false lemma gets its counterexample without waiting for the same failure.
+        """
+        try:
+            system = self.build.system(self.session.candidates)
+        except LoadError:
+            return CacheEntry(None)
+        options = self.options
+        question = (
+            system,
+            self.build.model._meta.parameter_values,
+            options.unbounded,
+            self.optional,
+            options.lemma_time,
+        )
+        return solver_cache_entry(self.build.cache_dir, "inference", *question)
+
+    def _infer(self, goals: Sequence[Property]) -> LemmaInference:
+        general = self.best.general
+        free = dict.fromkeys([*general.parameters, *node_count_parameters(self.build.model)])
+        others = [prop for prop in self.session.candidates if prop not in goals and prop.kind == "invariant"]
+        parameters = () if general.is_out_of_reach else tuple(free)
+        inference = LemmaInference(
+            self.build, goals, others, parameters, self.session.spaces, self.budget, self.session.log
+        )
+        # The lemmas that inference finds are proved afterwards, so its guesses are no part of the proof.
+        with saving_queries(None):
+            inference.run()
+        return inference
+
+    def _retry_with(self, lemmas: Sequence[Property], sources: Sequence[FoundLemma]) -> ProofAttempt:
+        self.session.candidates = [*self.session.candidates, *lemmas]
+        self.session.has_inferred_lemmas = True
+        self.selection = replace(self.selection, inferred=(*self.selection.inferred, *sources))
+        return self._attempt()
+
+    def _infer_for_goals(self) -> None:
+        failure_record = self._earlier_failure()
+        first = self.best
+        inference = self._infer(self._open_goals())
+        self.why_no_lemmas = inference.failure
+        if inference.lemmas:
+            retry = self._retry_with(inference.lemmas, inference.rendered)
+            # More hypotheses can make z3 time out on goals that it proved before, so keep the better attempt.
+            # Of two equal attempts, a diagnosed one has more to say.
+            better = max(retry, first, key=lambda attempt: (attempt.ranking_key, attempt.diagnosis != Diagnosis()))
+            # A mistranslation withdraws the proofs of the first attempt too.
+            self.best = better if self.session.mistranslation is None else retry
+        if not self._open_goals():
+            self.why_no_lemmas = None
+        elif not isinstance(self.best.verdict, Violated):
+            with saving_queries(None):
+                self.missing_lemma = inference.explain()
+            if self.best.ranking_key == first.ranking_key and not self.session.stopped():
+                failure_record.write(b"failed")
+
+    def _rule_out_none(self) -> None:
+        """Try to prove that the values which a step may find to be None are present."""
+        failures = self.best.assumptions.failures
+        if self.budget.remaining <= 0 or all(failure.kind != "none" for failure in failures):
+            return
+        sources = not_none_lemmas(self.build, failures, {prop.name for prop in self.session.candidates})
+        guesses = {lemma: source for source in sources for lemma in self._compiled(source)}
+        seconds = self.session.exploration_seconds(self.options.explore_time)
+        false = {item.property for item in find_false_lemmas(self.build, list(guesses), seconds, self.session.stopped)}
+        guesses = {lemma: source for lemma, source in guesses.items() if lemma.name not in false}
+        if not guesses:
+            return
+        inference = self._infer(list(guesses))
+        retry = self._retry_with([*guesses, *inference.lemmas], [*guesses.values(), *inference.rendered])
+        is_better = len(retry.assumptions.failures) < len(failures) and retry.ranking_key >= self.best.ranking_key
+        is_as_general = set(retry.general.parameters) >= set(self.best.general.parameters)
+        if (is_better and is_as_general) or self.session.mistranslation is not None:
+            self.best = retry
+
+    def _compiled(self, source: FoundLemma) -> list[Property]:
+        """Return the guessed lemma, or nothing if it does not compile outside its action."""
+        try:
+            lemmas = load_lemmas(self.build.model, [source])
+            self.build.system(lemmas)
+        except LoadError:
+            return []
+        return lemmas
