@@ -124,7 +124,7 @@ class ProveOptions:
     format: TextOrJson = report_format()
     verbose: bool = option(
         "-v --verbose",
-        "List the actions and properties that validation covered only in part.",
+        "List all inferred lemmas, and what validation covered only in part.",
         default=False,
         rerun=False,
     )

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from quorate.data.errors import join_names
@@ -19,7 +20,7 @@ from quorate.data.reasons.parameterized import (
     describe_failure,
     describe_proof_gap,
 )
-from quorate.data.results import PropertyResult
+from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import (
     Holds,
     HoldsWithinBounds,
@@ -57,6 +58,7 @@ from quorate_reports.text.wording import (
 
 SKIPPED = Proof("skipped")
 MAX_FAILURES = 4
+MAX_INFERRED_LEMMAS = 12
 SMALLEST_NOTE = "; a search found no violation in smaller instances"
 
 
@@ -95,8 +97,8 @@ def write_proof(
     write_assumptions(page, result, verbose=verbose)
     if result.false_elsewhere is not None:
         write_false_elsewhere(page, result.false_elsewhere, shows_trace=isinstance(result.verdict, Violated))
-    _write_inferred_lemmas(page, result)
-    _write_details(page, result)
+    _write_inferred_lemmas(page, result, verbose=verbose)
+    _write_details(page, result if verbose else _without_many_inferred(result))
     write_liveness(page, result.liveness)
     if files:
         page.blank()
@@ -104,6 +106,21 @@ def write_proof(
     if reproduce:
         page.blank()
         page.verbatim(f"reproduce: {reproduce}")
+
+
+def _without_many_inferred(result: ProofResult) -> ProofResult:
+    """Return the result without its inferred lemmas, if they are too many to list."""
+    if len(result.found) <= MAX_INFERRED_LEMMAS:
+        return result
+    inferred = {lemma.name for lemma in result.found}
+
+    def own(items: Iterable[PropertyResult]) -> Iterator[PropertyResult]:
+        for item in items:
+            if item.name not in inferred:
+                names = tuple(name for name in (item.proof or SKIPPED).lemmas if name not in inferred)
+                yield replace(item, proof=item.proof and replace(item.proof, lemmas=names))
+
+    return replace(result, properties=PropertyResults(own(result.properties)), lemmas=tuple(own(result.lemmas)))
 
 
 def _write_details(page: TextPage, result: ProofResult) -> None:
@@ -114,9 +131,12 @@ def _write_details(page: TextPage, result: ProofResult) -> None:
         page.line(printable(result.refused[0].hint), indent=2)
         return
     missing = shown_missing_lemma(result)
-    if missing is None and result.diagnosis.obligations:
+    # Without lemma inference, the counterexamples to induction of a refused model are not informative.
+    is_refused = result.refused and is_open and result.why_no_lemmas is None
+    is_weak = result.weak_spots and all(item.trace is None for item in result.diagnosis.obligations)
+    if missing is None and result.diagnosis.obligations and not is_weak:
         write_diagnosis(page, result)
-    elif missing is None and not (result.refused and is_open and result.why_no_lemmas is None):
+    elif missing is None and not is_refused:
         write_proof_body(page, result)
     else:
         page.blank()
@@ -168,7 +188,7 @@ def _proved_headline(result: ProofResult) -> str:
     general = generalized_properties(result)
     subject = f"{names[0]} is" if len(names) == 1 else f"{len(names)} properties are"
     if not general:
-        return f"{subject} proved for runs of any length{', at one size only' if _has_size(result) else ''}"
+        return f"{subject} proved {'at one size only, ' if _has_size(result) else ''}for runs of any length"
     scope = format_scope(result.scope)
     if result.only_at:
         scope = f"only with {join_names([f'{printable(name)}={value}' for name, value in result.only_at])}, {scope}"
@@ -235,13 +255,16 @@ def _write_gaps(page: TextPage, title: str, gaps: Sequence[ProofGap]) -> None:
         page.line((f"unproved as a consequence: {join_names(dependents)}", DIM), indent=2, hang=2)
 
 
-def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
+def _write_inferred_lemmas(page: TextPage, result: ProofResult, *, verbose: bool) -> None:
     """Write the inferred lemmas that the proof uses, and the reason if inference failed."""
     if result.found and result.step_labels:
         # These lemmas mention generated variables, which would mean nothing to the reader.
         page.blank()
         lemmas = pluralize(len(result.found), "inferred lemma")
         page.line(f"The proof uses {lemmas} about the database and its open transactions.", indent=2)
+    elif len(result.found) > MAX_INFERRED_LEMMAS and not verbose:
+        page.blank()
+        page.line(f"The proof uses {len(result.found)} inferred lemmas. `-v` lists them.", indent=2)
     elif result.found:
         page.blank()
         page.line(f"The proof uses {pluralize(len(result.found), 'inferred lemma')}:", indent=2)

@@ -14,11 +14,18 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables, derived_integers
+from quorate.analyses.prove.parameterized.parametric_model import (
+    node_count_parameters,
+    parameterize_build,
+    protocol_settings,
+)
 from quorate.compiler import ir
 from quorate.compiler.accumulating_loops import as_accumulation
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_walk import child_nodes
 from quorate.compiler.ops import OPERATORS
 from quorate.compiler.search_loops import assigned_slots
+from quorate.data.errors import LoadError, ParameterError
 from quorate.language.types import EnumType, NodeType, OptionType, RecordType, SetType, Type
 from quorate.language.types.records import selector
 
@@ -62,25 +69,22 @@ class Scope:
 
 
 class PythonWriter:
-    """A translator of one system's IR. Every operand is put in parentheses, which `tidy` removes."""
+    """A translator of the IR of a model's actions. Every operand is put in parentheses, which `tidy` removes."""
 
-    def __init__(self, system: ir.System, bound: BoundVariables) -> None:
-        self.system = system
-        self.bound = bound
-        self.model = bound.model
+    def __init__(self, build: ModelBuild) -> None:
+        self.system = _system_with_named_constants(build)
+        self.bound = BoundVariables(build.model, 1)
+        self.model = self.bound.model
         self._constant_names = {str(value): name for name, value in derived_integers(self.model).items()}
 
     # -- walking
 
-    def expressions(self, part: ir.ActionIR | ir.PropertyIR) -> Iterator[tuple[ir.Expr, Scope]]:
+    def expressions(self, action: ir.ActionIR) -> Iterator[tuple[ir.Expr, Scope]]:
         """Yield each expression with its scope. The variables of `Scope.loops` are `FREE0_`, `FREE1_` and so on."""
         scope = Scope({})
-        if isinstance(part, ir.PropertyIR):
-            yield from self._in_expression(part.condition, scope)
-            return
-        for choice in part.choices:
+        for choice in action.choices:
             scope = self._inside_loop(scope, choice.slot, choice.domain)
-        yield from self._in_block(part.body, scope)
+        yield from self._in_block(action.body, scope)
 
     def _inside_loop(self, scope: Scope, slot: int, domain: ir.Domain) -> Scope:
         name = f"FREE{len(scope.loops)}_"
@@ -275,6 +279,16 @@ class PythonWriter:
     def _over_parameters(self, text: str) -> str:
         literal_counts = self.model._meta.node_counts()
         return re.sub(r"\b[A-Za-z_]\w*", lambda n: f"len(m.{n[0]})" if n[0] in literal_counts else f"m.{n[0]}", text)
+
+
+def _system_with_named_constants(build: ModelBuild) -> ir.System:
+    """Return IR in which no threshold is folded to a number, or else the model's ordinary IR."""
+    model = build.model
+    free = dict.fromkeys([*node_count_parameters(model), *protocol_settings(model)])
+    with suppress(LoadError, ParameterError):
+        parametric, _ = build.cached(parameterize_build, tuple(free))
+        return parametric.system(())
+    return build.system(())
 
 
 def tidy(source: str) -> ast.expr:

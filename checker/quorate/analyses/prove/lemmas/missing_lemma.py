@@ -104,9 +104,16 @@ def _skeleton(search: ClauseSearch, cti: NearestCti, others: Sequence[str], name
 
 
 def _differing_messages(network: NetworkType, cti: NearestCti, variable: str) -> Iterator[str]:
-    for message in network.messages:
-        if list(cti.before[variable].of(message)) != list(cti.reachable[variable].of(message)):
-            yield str(message.name)
+    """Yield the names of the message types whose messages differ, or are in another order."""
+    contents = [state[variable] for state in (cti.before, cti.reachable)]
+    if network.form == "fifo":
+        contents = [[message for queue in queues.values() for message in queue] for queues in contents]
+    for kind in network.messages:
+        before, reachable = (
+            [message for message in messages if message._type.name == kind.name] for messages in contents
+        )
+        if before != reachable:
+            yield str(kind.name)
 
 
 def _cell_source(search: ClauseSearch, variable: str, path: Sequence[Type | str], loops: dict[str, None]) -> str:

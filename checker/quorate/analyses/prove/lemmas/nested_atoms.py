@@ -49,6 +49,11 @@ def nested_atoms(atoms: AtomGenerator) -> Iterator[Atom]:
                 yield atoms.to_atom(f"any({test} for one in m.{name}.of(m.{message.name}))", MESSAGE_WEIGHT)
 
 
+def has_wide_option(atoms: AtomGenerator) -> bool:
+    """Return True if the state has an optional record about which the basic atoms say only whether it is None."""
+    return any(isinstance(kind, OptionType) and atoms.bound.is_wide(kind.of) for _, kind in atoms.cells)
+
+
 def _message_tests(atoms: AtomGenerator, message: MessageType, records: Sequence[_Part]) -> Iterator[str]:
     """Yield conditions on the message `one`, each for the first node that one of its fields may name."""
     fields = list(_parts(_Part("one", message)))

@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterator
 from contextlib import suppress
 
 from quorate.analyses.prove.assumptions import is_unwrapping
-from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.clause_to_python import format_lemma
 from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, Scope, tidy
 from quorate.analyses.prove.lemmas.source_atoms import FREE_MARKER, unparse
@@ -23,8 +22,8 @@ def not_none_lemmas(
     build: ModelBuild, failures: Collection[PossibleFailure], taken: Collection[str]
 ) -> list[FoundLemma]:
     """Return a lemma for each of the `failures` that is a use of None. Their names avoid the `taken` ones."""
-    system = build.system(())
-    writer = PythonWriter(system, BoundVariables(build.model, 1))
+    writer = PythonWriter(build)
+    system = writer.system
     places = {(failure.action, failure.span) for failure in failures if failure.kind == "none"}
     names = (name for number in itertools.count(1) if (name := f"not_none_{number}") not in taken)
     lemmas: dict[str, FoundLemma] = {}

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 
-from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, Scope, tidy
 from quorate.analyses.prove.lemmas.source_atoms import CALL_WEIGHT, MAX_ATOM_LENGTH, make_template, unparse
 from quorate.analyses.prove.lemmas.vocabulary import AtomTemplate
@@ -24,10 +23,9 @@ COMPARED_CELL = re.compile(r"(?<== )m\.(\w+)(?:\[FREE\d+_\])?(?![\w\[(.])|(?<==)
 
 def quorum_templates(build: ModelBuild, known: list[AtomTemplate]) -> list[AtomTemplate]:
     """Return the quorum tests of the actions, except for those that the `known` templates seem to have already."""
-    system = build.system(())
-    writer = PythonWriter(system, BoundVariables(build.model, 1))
+    writer = PythonWriter(build)
     templates: dict[AtomTemplate, None] = {}
-    for action in system.actions:
+    for action in writer.system.actions:
         for node, scope in writer.expressions(action):
             if isinstance(node, ir.Operate) and node.operator in AS_LOWER_BOUND:
                 with suppress(NoSourceError):

@@ -8,7 +8,7 @@ from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.choosable_atoms import choosable_templates
 from quorate.analyses.prove.lemmas.integer_sorts import parameters_in
 from quorate.analyses.prove.lemmas.linear_invariants import linear_equalities
-from quorate.analyses.prove.lemmas.nested_atoms import nested_atoms
+from quorate.analyses.prove.lemmas.nested_atoms import has_wide_option, nested_atoms
 from quorate.analyses.prove.lemmas.quorum_atoms import existential_atoms, quorum_atoms, quorum_thresholds
 from quorate.analyses.prove.lemmas.quorum_tests import quorum_templates
 from quorate.analyses.prove.lemmas.samples import StateSample, collect_samples, grow_to_fit, larger_instances
@@ -55,7 +55,7 @@ def vocabulary_schedule(
         quorums = quorum_thresholds(generator.bound, [template.text for template in templates])
         atoms = [
             *collect_atoms(generator, [*templates, *choosable]),
-            *(nested_atoms(generator) if rich else []),
+            *(nested_atoms(generator) if rich or has_wide_option(generator) else []),
             *([] if choosable and not rich else quorum_atoms(generator, quorums)),
         ]
         existential = list(existential_atoms(generator)) if rich else []

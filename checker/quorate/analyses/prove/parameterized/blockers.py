@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from typing import Any
 
 import z3
@@ -35,7 +36,12 @@ def find_blockers(formulas: ModelFormulas, part: Part) -> list[Diagnostic]:
             execute_action(executor, part)
         else:
             executor.evaluate(part.condition)
-    return list(dict.fromkeys(unsupported_diagnostic(error, formulas.system, part) for error in executor.errors))
+    diagnostics = []
+    for error in executor.errors:
+        diagnostic = unsupported_diagnostic(error, formulas.system, part)
+        is_weak = isinstance(error, _WeakEncoding)
+        diagnostics.append(replace(diagnostic, message=f"{part.name} tests a {error}") if is_weak else diagnostic)
+    return list(dict.fromkeys(diagnostics))
 
 
 def without_repeats(diagnostics: list[Diagnostic]) -> tuple[Diagnostic, ...]:
@@ -47,10 +53,14 @@ def without_repeats(diagnostics: list[Diagnostic]) -> tuple[Diagnostic, ...]:
     return tuple(first.values())
 
 
+class _WeakEncoding(CannotEncode):
+    """A construct that has an encoding, from which z3 can prove little."""
+
+
 class _TolerantExecutor(ParameterizedExecutor):
     def __init__(self, formulas: ModelFormulas, part: Part) -> None:
         theory = ModelTheory(formulas.theory.params)
-        theory.on_weak_encoding = lambda refusal: self._record(refusal.error())
+        theory.on_weak_encoding = lambda refusal: self._record(_WeakEncoding(refusal.construct, hint=refusal.hint))
         state = [theory.encoding(kind).unknown(name) for name, kind in formulas.system.variables]
         super().__init__(theory, formulas.system, [list(state), state], part.name, formulas.network_limits)
         self.errors: list[CannotEncode] = []

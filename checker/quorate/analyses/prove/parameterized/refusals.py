@@ -80,7 +80,7 @@ VARYING_THRESHOLD = Refusal(
     "all(2 * len(self.seen[n] & self.up) > len(self.up) for n in self.N)",
 )
 COUNT_OF_MESSAGES = Refusal(
-    "quorum of messages or records: only quorums of nodes are known to intersect",
+    "quorum of messages or records, but only quorums of nodes are known to intersect",
     "count the distinct senders",
     "len({m.src for m in self.network.of(self.Vote) if m.term == 1}) > self.nodes // 2",
 )
