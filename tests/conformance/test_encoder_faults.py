@@ -1,6 +1,7 @@
 """Validation catches every fault of `encoder_faults`, with no more effort than a proof spends on it."""
 
 import encoder_models
+import everyday_models
 import pytest
 from encoder_faults import CHECKPOINTS, FAULTS, FORMULAS
 from validating import validate_fully
@@ -14,17 +15,18 @@ from quorate.language.model import with_history
 
 PAIRS = [(name, model) for name, fault in FAULTS.items() for model in fault.models.split()]
 RETURNED_VALUE = "a loop forgets the value that it returns"
-# The encoder refuses the models of this fault unless it is planted.
-ENCODABLE_MODELS = sorted({model for name, model in PAIRS if name != RETURNED_VALUE})
+SMALL_MODELS = vars(encoder_models) | vars(everyday_models)
+# `test_everyday_code.py` validates its own models.
+OTHER_MODELS = sorted({model for name, model in PAIRS if name != RETURNED_VALUE} - vars(everyday_models).keys())
 
 
 def tier(model):
-    return pytest.mark.slow if hasattr(encoder_models, model) else pytest.mark.full
+    return pytest.mark.slow if model in SMALL_MODELS else pytest.mark.full
 
 
 def validated(name, **effort):
     """Validate all actions, invariants and lemmas of a model, with all its integer parameters free."""
-    model = with_history((getattr(encoder_models, name, None) or find_model(name))())
+    model = with_history((SMALL_MODELS.get(name) or find_model(name))())
     declared = dict.fromkeys([*model.model_properties(), *model.model_lemmas()])
     properties = [prop for prop in declared if prop.kind in ("invariant", "step_invariant")]
     free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
@@ -37,7 +39,7 @@ def test_every_fault_applies_to_the_source():
     assert all(fault.faulty_source() for fault in FAULTS.values())
 
 
-@pytest.mark.parametrize("model", [pytest.param(model, marks=tier(model)) for model in ENCODABLE_MODELS])
+@pytest.mark.parametrize("model", [pytest.param(model, marks=tier(model)) for model in OTHER_MODELS])
 def test_without_a_fault_every_subject_is_decided(model):
     result = validated(model, walks_everywhere=True)
     assert result.outcomes

@@ -1,7 +1,7 @@
 """Faults to plant in the encoder for any size, each with the models on which validation must catch it.
 
 Every construct that the encoder handles needs a row here. A fault replaces a text that occurs once in its module. A
-model is one of `encoder_models`, or a shipped one.
+model is one of `encoder_models` or `everyday_models`, or a shipped one.
 """
 
 import functools
@@ -202,6 +202,100 @@ FORMULAS = [
         "pass",
         on="Election",
     ),
+    # Lists
+    fault(
+        "the k-th value is the next one",
+        "expressions",
+        "rank = ite(applies, -1 - index if is_from_end else index, 0)",
+        "rank = ite(applies, -1 - index if is_from_end else index + 1, 0)",
+        on="OwnLog",
+    ),
+    fault(
+        "a negative index of a sorted list counts from the start",
+        "expressions",
+        "from_largest = items.is_descending != is_from_end",
+        "from_largest = items.is_descending",
+        on="CommitIndex",
+    ),
+    fault(
+        "all nodes but one are all nodes",
+        "cardinality",
+        "theory.params.node_count(node) - len(filters)",
+        "theory.params.node_count(node)",
+        on="OwnLog",
+    ),
+    fault(
+        "a concatenation loses its second list",
+        "lists",
+        "parts[0].shapes + parts[1].shapes",
+        "parts[0].shapes",
+        on="Tally",
+    ),
+    fault(
+        "a loop takes its first iteration, match or not",
+        "evaluator",
+        "(search.matches,))",
+        "())",
+        on="FirstMatch",
+    ),
+    fault("ordered pairs are reversed", "lists", "or_(int_lt(x, y),", "or_(int_lt(y, x),", on="OrderedPairs"),
+    fault(
+        "two copies of a message are no pair",
+        "lists",
+        "is_pair = or_(not_(is_same), int_lt(1, copies))",
+        "is_pair = not_(is_same)",
+        on="Batons",
+    ),
+    fault(
+        "two loops over a bag ignore the inner copies",
+        "comprehensions",
+        "total_copies = copies * inner_copies",
+        "total_copies = copies",
+        on="Batons",
+    ),
+    fault(
+        "the best tuple is decided by its first item",
+        "lists",
+        "for column in zip(*rows, strict=True):",
+        "for column in list(zip(*rows, strict=True))[:1]:",
+        on="OrderedNewest",
+    ),
+    Fault(
+        "an accumulation ignores a continue",
+        "quorate.compiler.accumulating_loops",
+        "if label in jump_targets(statement) else None",
+        "if False else None",
+        "Tally",
+    ),
+    # Thresholds
+    fault(
+        "a subtracted count keeps its comparison",
+        "count_arithmetic",
+        "_multiply(difference, -1), SWAPPED_COMPARISON[operator]",
+        "_multiply(difference, -1), operator",
+        on="FewAreMissing",
+    ),
+    fault(
+        "a blocking set is one too small",
+        "cardinality",
+        "theory.exists_quorum(node, size - k + 1, lambda",
+        "theory.exists_quorum(node, size - k + 2, lambda",
+        on="CountsTheAbsent",
+    ),
+    fault(
+        "one short of a majority needs a majority",
+        "cardinality",
+        "or_(equal_terms(member, extra), predicate(member))",
+        "predicate(member)",
+        on="CountsItself",
+    ),
+    fault(
+        "a conditional increment always counts",
+        "count_arithmetic",
+        "plus(a.guarded_by(test))",
+        "plus(a)",
+        on="CountsInSteps",
+    ),
     # Statements
     fault(
         "a step depends on a variable that it does not read",
@@ -315,6 +409,20 @@ AXIOMS = [
         "if True:",
         on="Halves",
     ),
+    fault(
+        "sets that cover all nodes intersect",
+        "sum_abstraction",
+        "a.constant + b.constant)",
+        "a.constant + b.constant + 1)",
+        on="Complements",
+    ),
+    fault(
+        "a set meets a quorum of the remaining nodes",
+        "sum_abstraction",
+        "count.constant + threshold)",
+        "count.constant + threshold + 1)",
+        on="Halves",
+    ),
     fault("a count is positive", "sum_abstraction", "add(n >= 0, n.decl())", "add(n > 0, n.decl())", on="Halves"),
     fault("a count misses a node", "sum_abstraction", "and_(total <= size,", "and_(total < size,", on="Halves"),
     fault(
@@ -366,7 +474,7 @@ INITIAL_STATES = [
     fault(
         "the set of all nodes starts empty",
         "collection_encodings",
-        "return lambda item: True",
+        "return self.keys.in_range",
         "return lambda item: False",
         on="Roster",
     ),

@@ -168,6 +168,18 @@ class Halves(Cluster):
         return 2 * len(self.yes) >= self.nodes or len(self.yes) >= self.nodes // 3
 
 
+class Complements(Cluster):
+    yes = Set(Cluster.N, init=set())
+
+    @action(n=Cluster.N)
+    def toggle(self, n):
+        self.yes ^= {n}
+
+    @invariant
+    def yes_leads(self):
+        return len(self.yes) > sum(n not in self.yes for n in self.N)
+
+
 class Reconfiguration(Cluster):
     members = Set(Cluster.N, init=set())
     acks = Set(Cluster.N, init=set())

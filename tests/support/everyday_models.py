@@ -137,6 +137,69 @@ class OrderedCommitIndex(OrderedLevels):
         return 2 * sum(self.level[n] >= self.commit for n in self.N) > self.nodes
 
 
+class SortedPair(Levels):
+    """Lists whose length is known, or known but for a filter."""
+
+    a = Int(0, 2, init=0)
+    b = Int(0, 2, init=0)
+    last = Int(0, 2, init=0)
+    from_end = Option(Int(-1, 0), init=None)
+    picked = Int(0, 2, init=0)
+
+    @action(a=Int(0, 2), b=Int(0, 2))
+    def choose(self, a, b):
+        self.a = a
+        self.b = b
+        for number in sorted([a, b]):
+            self.last = number
+
+    @action(n=Levels.N)
+    def pick(self, n):
+        self.level[n] = 1
+        self.from_end = -1
+        self.picked = sorted(self.level.values())[self.from_end]
+
+    @invariant
+    def last_is_largest(self):
+        return self.last == max(self.a, self.b)
+
+    @invariant
+    def false_as_unsorted(self):
+        return self.last == self.b
+
+    @invariant
+    def false_as_never_picked(self):
+        return self.picked == 0
+
+
+class ReassignedList(Levels):
+    up = Set(Levels.N, init=set())
+
+    @action(n=Levels.N, level=Int(0, 1))
+    def change(self, n, level):
+        self.level[n] = level
+        self.up ^= {n}
+
+    def has_listed_node(self):
+        for n in self.N:
+            others = [k for k in self.up if k != n]
+            if self.level[n] == 2:
+                others = [k for k in self.up if self.level[k] == 3]
+            if self.level[n] == 1:
+                others.append(n)
+            if len(others) > 1:
+                return True
+        return False
+
+    @invariant
+    def needs_a_node_that_is_up(self):
+        return bool(self.up) or not self.has_listed_node()
+
+    @invariant
+    def false_as_always_the_second_list(self):
+        return not self.has_listed_node()
+
+
 # -- the first match
 
 
@@ -299,6 +362,21 @@ class Newest(Model):
         return self.best is None or all(self.best.is_dead for rumor in self.known.values() if rumor.is_dead)
 
 
+class OrderedNewest(OrderedLevels):
+    age = Map(OrderedLevels.N, Int(0, 1), init=0)
+    best = Int(0, 1, init=0)
+
+    @action(n=OrderedLevels.N, level=Int(0, 2), age=Int(0, 1))
+    def change(self, n, level, age):
+        self.level[n] = level
+        self.age[n] = age
+        self.best = max((self.level[k], self.age[k]) for k in self.N)[1]
+
+    @invariant
+    def is_some_age(self):
+        return self.best in self.age.values()
+
+
 # -- filtered lists, and loops that accumulate
 
 
@@ -431,7 +509,7 @@ class CountsItself(Majority):
 class CountsInSteps(Majority):
     def may_read(self, up, slack):
         votes = len(up)
-        if slack > 0:
+        if slack > 0 and not self.has_missed:
             votes += 1
         return votes > self.nodes - votes
 

@@ -23,7 +23,11 @@ def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: floa
         seconds = min((limit for limit in limits if limit is not None), default=None)
         if seconds is not None:
             solver.set("timeout", int(1000 * max(MIN_QUERY_SECONDS, seconds)))
-        status = solver.check(*assumptions)
+        # `solver.check` spends longer on checking hundreds of assumptions than z3 does on an easy query.
+        literals = (z3.Ast * len(assumptions))(*(literal.as_ast() for literal in assumptions))
+        status = z3.CheckSatResult(
+            z3.Z3_solver_check_assumptions(solver.ctx.ref(), solver.solver, len(literals), literals)
+        )
         if status != z3.unknown:
             return status
         reason = solver.reason_unknown()

@@ -22,8 +22,9 @@ from quorate.language.params import Param, evaluate_constant
 Changes = Mapping[str, int]
 MAX_DISTANCE = 2
 """The most by which a searched value differs from the model's."""
-MAX_VARIED, MAX_SEARCHES = 5, 24
-"""The limits on parameters and on instances."""
+MAX_VARIED_SETTINGS = 5
+MAX_VARIED_COUNTS = 2
+MAX_SEARCHES = 24
 CONFIRMATIONS = 6
 """The instances that must satisfy an assumption without a violation, unless fewer are near."""
 
@@ -44,8 +45,9 @@ class OtherValues:
         self.spaces = spaces
         self.budget = budget
         model = build.model
-        self.settings = [name for name in protocol_settings(model) if name in free][:MAX_VARIED]
-        self.counts = [name for name in dict.fromkeys(node_count_parameters(model)) if name in free][:2]
+        self.settings = [name for name in protocol_settings(model) if name in free][:MAX_VARIED_SETTINGS]
+        named_counts = [name for name in model._meta.parameters() if name in node_count_parameters(model)]
+        self.counts = [name for name in named_counts if name in free][:MAX_VARIED_COUNTS]
         self.given = {name: int(model._meta.parameters_in_use[name]) for name in (*self.settings, *self.counts)}
         self._traces: dict[ModelBuild, Trace | None] = {}
 

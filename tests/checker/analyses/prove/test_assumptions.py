@@ -30,6 +30,7 @@ from quorate import (
 )
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.data.errors import Exit, LoadError
+from quorate_reports.commands.prove.text import proof_headline
 from quorate_reports.formats.proof_json import proof_result_to_data
 
 
@@ -286,7 +287,7 @@ def test_bound_restricts_proof_unless_its_parameter_lifts_it(model, free, restri
     assert tuple(bound.condition for bound in result.bounds if not bound.lifted_by) == restricting
     assert all(bound.condition in str(result) for bound in result.bounds)
     if result:
-        assert ("within the bounds" in str(result).splitlines()[0]) == bool(restricting)
+        assert ("within the bounds" in proof_headline(result)) == bool(restricting)
 
 
 def test_bmc_reports_bounds_of_its_proofs():

@@ -19,12 +19,15 @@ MODELS = [
     models.CommitIndex,
     models.OwnLog,
     models.OrderedCommitIndex,
+    models.SortedPair,
+    models.ReassignedList,
     models.FirstMatch,
     models.AnyMatch,
     models.Pairs,
     models.OrderedPairs,
     models.Batons,
     models.Newest,
+    models.OrderedNewest,
     models.Tally,
     *THRESHOLDS,
     *models.Majority.__subclasses__(),
@@ -70,4 +73,5 @@ def test_the_encoding_is_exact(model):
     solver = query_solver.ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
     assert not any(solver.step_errors())
     assert all(solver.transition(index).is_exact for index in range(len(solver.system.actions)))
-    validate_fully(solver, model(), range(len(solver.properties)), walks_everywhere=False)
+    result = validate_fully(solver, model(), range(len(solver.properties)), walks_everywhere=False)
+    assert result.coverage().undecided == ()

@@ -248,7 +248,7 @@ def test_a_loop_may_read_the_message_types_that_it_does_not_send():
     assert proved(Answers) == {"replies_were_requested"}
     for model in (AnswersTheFirst, AnswersIfQuiet, AnswersUnlessAnother):
         [refusal] = attempt(model).unsupported
-        assert "read or write the same locations" in refusal.message
+        assert "read or write the same part of the state" in refusal.message
 
 
 class NewestReport(Model):

@@ -31,7 +31,6 @@ class Election(Model):
         for k in self.Server:
             if self.leads[k]:
                 self.config[i] = self.config[k]
-                break
 
     @action(i=Server)
     def win(self, i):

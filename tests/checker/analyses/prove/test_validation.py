@@ -30,6 +30,7 @@ from quorate.analyses.prove.parameterized import (
     cardinality,
     loops,
     prover,
+    refusals,
     scalar_encodings,
     statements,
     sum_abstraction,
@@ -264,7 +265,7 @@ class LastLeader(Leaders):
 def test_a_filtered_list_supports_iteration_but_not_indexing():
     assert [goal.name for goal in attempt(Leaders).goals] == ["one_leader"]
     [refusal] = attempt(LastLeader).unsupported
-    assert "use a set comprehension" in refusal.message
+    assert refusal.hint == refusals.LIST_POSITION.hint
 
 
 class Graph(Nodes):

@@ -80,8 +80,10 @@ def test_the_first_failed_lemma_and_step_are_named(quorate, tmp_path, nodes):
 
 
 def test_a_lemma_without_a_parameterized_encoding_is_named(quorate, tmp_path):
-    loop = "count = 0\n    for i in m.Peer:\n        if m.marked[i]:\n            count += 1\n    return count == 0"
+    loop = (
+        "count = 0\n    for i in m.Peer:\n        if m.marked[i]:\n            count = 1 - count\n    return count == 0"
+    )
     source = MODEL.replace("return not any(m.marked[i] for i in m.Peer)", loop)
     (tmp_path / "marks.py").write_text(source)
     text = quorate("prove", str(tmp_path / "marks.py"), "--k", "1", "--workers", "1", "-p", "nodes=any").out
-    assert "first failure of the parameterized proof: never_marked (" in " ".join(text.split())
+    assert "marks.py:8: cannot encode never_marked: unsupported loop in which" in " ".join(text.split())

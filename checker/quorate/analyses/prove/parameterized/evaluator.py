@@ -79,7 +79,7 @@ class ParameterizedEvaluator(ComprehensionEvaluator):
         if quantifier is not None and combinations_in(loop.domain):
             # The pairs may have no encoding outside a quantifier.
             self.exec_statement(quantifier)
-        elif not self._is_unbounded(loop.domain):
+        elif self._can_unroll(loop.domain):
             self.exec_loop(loop)
         elif quantifier is not None:
             self.exec_statement(quantifier)
@@ -104,14 +104,17 @@ class ParameterizedEvaluator(ComprehensionEvaluator):
             # If the loop runs again, its temporaries must not pass for locals that were bound before it.
             self.locals = {slot: value for slot, value in self.locals.items() if slot in outer_slots}
 
-    def _is_unbounded(self, domain: ir.Domain) -> bool:
-        return any(variables for variables, *_ in self._domain_shapes(domain))
+    def _can_unroll(self, domain: ir.Domain) -> bool:
+        is_finite = not any(variables for variables, *_ in self._domain_shapes(domain))
+        return is_finite and self._orders[id(domain)].is_fixed
 
     def iter_domain(self, domain: ir.Domain) -> Iterator[tuple[BoolTerm, Value]]:
         """Unroll a loop into the guard and item of each iteration, or raise CannotEncode."""
         for variables, guard, item, copies in self._domain_shapes(domain):
             if variables:
                 raise refusals.DEPENDENT_ITERATIONS.error()
+            if not self._orders[id(domain)].is_fixed:
+                raise refusals.LIST_POSITION.error()
             if not isinstance(copies, int) or copies != 1:
                 raise refusals.LOOP_OVER_BAG.error()
             yield guard, item

@@ -64,7 +64,7 @@ def choose_list(theory: ModelTheory, test: BoolTerm, then: AnyList, otherwise: A
     shared = len(shapes)
     for condition, part in zip((test, not_(test)), parts, strict=True):
         shapes += [(bound, and_(condition, guard), item, copies) for bound, guard, item, copies in part.shapes[shared:]]
-    return UnorderedList(tuple(shapes), _joint_order(parts, "else"))
+    return UnorderedList(tuple(shapes), _joint_order(parts, f"after {shared} or else"))
 
 
 def _joint_order(parts: tuple[UnorderedList, ...], connective: str) -> IterationOrder:

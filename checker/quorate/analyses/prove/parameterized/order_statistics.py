@@ -6,6 +6,7 @@ better. Counts of nodes become quorums, so that the intersection axioms apply.
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -14,12 +15,15 @@ import z3
 
 from quorate.analyses.prove.parameterized.cardinality import CountExpr, size_of
 from quorate.analyses.prove.parameterized.count_arithmetic import compare_numbers
+from quorate.analyses.prove.parameterized.sequences import sequence_of
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder, UnorderedList
-from quorate.analyses.prove.parameterized.values import equal_terms, exists, fresh_var, to_term
+from quorate.analyses.prove.parameterized.values import SymbolicSeq, equal_terms, exists, fresh_var, ite, to_term
 from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, or_
 
 SORTED_ORDER = IterationOrder("sorted", is_encoded=False, is_fixed=False)
+MAX_LITERAL_LENGTH = 5
+"""A list with a known length up to this is sorted term by term, so that all its positions are known."""
 
 
 @dataclass(frozen=True)
@@ -27,13 +31,27 @@ class SortedList(UnorderedList):
     is_descending: bool
 
 
-def sort(items: UnorderedList, *, is_descending: bool) -> SortedList:
+def sort(items: UnorderedList, *, is_descending: bool) -> SortedList | SymbolicSeq:
     """Return a list of numbers in sorted order."""
+    is_literal = all(
+        not bound and guard is True and isinstance(n, int) and n == 1 for bound, guard, _, n in items.shapes
+    )
+    if is_literal and 0 < len(items.shapes) <= MAX_LITERAL_LENGTH:
+        numbers = _sort_by_swaps([number for _, _, number, _ in items.shapes])
+        return sequence_of(numbers[::-1] if is_descending else numbers)
     match items.shapes:
         case [([variable], _, item, _)] if items.order.is_encoded and not is_descending and variable.eq(to_term(item)):
             # A loop over a set of numbers visits them in ascending order.
             return SortedList(items.shapes, items.order, is_descending)
     return SortedList(items.shapes, SORTED_ORDER, is_descending)
+
+
+def _sort_by_swaps(numbers: list[IntTerm]) -> list[IntTerm]:
+    for first, second in itertools.combinations(range(len(numbers)), 2):
+        a, b = numbers[first], numbers[second]
+        numbers[first] = ite(int_lt(b, a), b, a)
+        numbers[second] = ite(int_lt(b, a), a, b)
+    return numbers
 
 
 def has_rank(theory: ModelTheory, items: UnorderedList, rank: Any) -> BoolTerm:

@@ -30,7 +30,7 @@ def in_bounds(seq: SymbolicSeq, index: IntTerm) -> BoolTerm:
 def normalize_index(seq: SymbolicSeq, index: IntTerm, kind: Type) -> IntTerm:
     """Convert a Python index, which may count from the end, to an offset from the start. An index of a nonnegative type
     is returned unchanged, which keeps the term simple for z3."""
-    if _is_nonnegative(kind):
+    if is_nonnegative(kind):
         return index
     return ite(int_lt(index, 0), int_add(index, seq.length), index)
 
@@ -76,7 +76,7 @@ def subsequence(seq: SymbolicSeq, start: IntTerm | None, stop: IntTerm | None) -
 def clamp_bound(seq: SymbolicSeq, bound: IntTerm, kind: Type) -> IntTerm:
     """Convert a slice bound to an offset between 0 and the sequence's length, as Python does."""
     offset = normalize_index(seq, bound, kind)
-    if not _is_nonnegative(kind):
+    if not is_nonnegative(kind):
         offset = ite(int_lt(offset, 0), 0, offset)
     return ite(int_lt(seq.length, offset), seq.length, offset)
 
@@ -85,5 +85,5 @@ def _is_zero(number: IntTerm) -> bool:
     return isinstance(number, int) and number == 0
 
 
-def _is_nonnegative(kind: Type) -> bool:
+def is_nonnegative(kind: Type) -> bool:
     return isinstance(kind, IntType) and int_bounds(kind)[0] >= 0

@@ -1,0 +1,106 @@
+"""Every construct that prevents a proof for any size is reported at its line, with a rewrite that can be encoded."""
+
+import textwrap
+
+import pytest
+
+from quorate.analyses.prove.parameterized import prover, refusals
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.compiler.build import ModelBuild
+from quorate.language.loading.finder import find_model
+
+MODEL = """\
+from itertools import combinations, permutations
+
+from quorate import *
+
+
+class Cluster(Model):
+    nodes = Param(3)
+    N = Node(nodes)
+    Term = Int(0, 2)
+    Vote = Message(src=N, term=Term)
+    network = Network(Vote, duplicates=False, capacity=2)
+    term = Map(N, Term, init=0)
+    log = Map(N, Seq(Term, 2), init=[])
+    seen = Map(N, Set(N), init=set())
+    up = Set(N, init=set())
+    highest = Int(0, 2, init=0)
+    order = Seq(Term, nodes, init=[])
+    Terms = Map(N, Term)
+
+    @invariant
+    def is_low(self):
+        return self.highest <= 2
+
+    @action
+    def step(self):
+{body}
+"""
+FIRST_LINE = MODEL.splitlines().index("{body}") + 1
+REFUSED = {
+    "LIST_POSITION": "self.highest = [self.term[n] for n in self.up][-1]",
+    "STORED_LIST": "self.order = [self.term[n] for n in self.up]",
+    "ORDER_IN_PAIR": "self.highest = int(all(self.term[a] <= self.term[b] for a, b in combinations(self.up, 2)))",
+    "SEQUENCE_EXTREMUM": "self.highest = len(max(tuple(self.log[n]) for n in self.N))",
+    "DEPENDENT_ITERATIONS": "best = 0\nfor n in self.N:\n    best = 2 - max(best, self.term[n])\nself.highest = best",
+    "EARLY_EXIT": "for n in self.N:\n    self.term[n] = 0\n    if n in self.up:\n        break",
+    "SHARED_LOCATIONS": "for n in self.N:\n    self.highest = self.term[n]",
+    "LOOP_OVER_BAG": "for m in self.network.of(self.Vote):\n    self.term[m.src] = m.term",
+    "LOOP_OVER_COLLECTIONS": "self.highest = int(any(terms == self.term for terms in self.Terms))",
+    "COUNT_AS_NUMBER": "self.highest = min(2, max(len(self.seen[n]) for n in self.N))",
+    "VARYING_THRESHOLD": "self.highest = int(all(len(self.seen[n]) > self.term[n] for n in self.N))",
+}
+"""Code with each refused construct. A loop is reported at its `for`."""
+CATALOG = {name: entry for name, entry in vars(refusals).items() if isinstance(entry, refusals.Refusal)}
+
+
+def model_with(body, tmp_path):
+    (tmp_path / "cluster.py").write_text(MODEL.format(body=textwrap.indent(body, " " * 8)))
+    return find_model(str(tmp_path / "cluster.py"))()
+
+
+def blockers(model):
+    announced = []
+    result = prover.prove_parameterized(
+        ModelBuild(model), model.model_properties(), (), ["nodes"],
+        query_time=60, workers=1, stopped=lambda: True, report=lambda line: None, on_blocker=announced.append,
+    )  # fmt: skip
+    assert tuple(announced) == result.unsupported
+    return [(diagnostic.span.line - FIRST_LINE, diagnostic.hint) for diagnostic in result.unsupported]
+
+
+def expected(name, start=0):
+    lines = REFUSED[name].splitlines()
+    line = next((number for number, text in enumerate(lines) if text.startswith("for ")), 0)
+    return start + line, CATALOG[name].hint
+
+
+def test_every_refusal_has_a_case():
+    assert REFUSED.keys() == CATALOG.keys() - {"COUNT_OF_MESSAGES"}
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_a_construct_is_reported_at_its_line(name, tmp_path):
+    assert blockers(model_with(REFUSED[name], tmp_path)) == [expected(name)]
+
+
+def test_a_filtered_list_is_not_unrolled_in_its_unsorted_order(tmp_path):
+    body = "for term in sorted(t for t in [self.highest, 1] if t > 0):\n    self.highest = term"
+    assert blockers(model_with(body, tmp_path)) == [(0, refusals.LIST_POSITION.hint)]
+
+
+def test_one_run_reports_every_construct(tmp_path):
+    starts = [sum(len(code.splitlines()) for code in list(REFUSED.values())[:n]) for n in range(len(REFUSED))]
+    assert blockers(model_with("\n".join(REFUSED.values()), tmp_path)) == list(map(expected, REFUSED, starts))
+
+
+@pytest.mark.parametrize("name", CATALOG)
+def test_the_example_of_a_rewrite_has_an_exact_encoding(name, tmp_path):
+    example = textwrap.dedent(CATALOG[name].hint.partition("\n")[2])
+    is_statement = example.startswith(("for ", "self."))
+    model = model_with(example if is_statement else f"_result = {example}", tmp_path)
+    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    assert not any(solver.step_errors())
+    assert solver.transition(0).is_exact
+    assert not solver.theory.weak_encodings
