@@ -280,7 +280,7 @@ FORMULAS = [
         "cardinality",
         "theory.exists_quorum(node, size - k + 1, lambda",
         "theory.exists_quorum(node, size - k + 2, lambda",
-        on="CountsTheAbsent",
+        on="HalfMeetsMajority",
     ),
     fault(
         "one short of a majority needs a majority",

@@ -501,6 +501,11 @@ class CountsTheAbsent(Majority):
         return sum(n not in up for n in self.N) <= self.nodes // 2 + slack
 
 
+class HalfMeetsMajority(Majority):
+    def may_read(self, up, slack):
+        return 2 * (len(up) + slack) >= self.nodes
+
+
 class CountsItself(Majority):
     def may_read(self, up, slack):
         return any(1 + len(up - {me}) + slack > self.nodes / 2 for me in up)
@@ -509,7 +514,7 @@ class CountsItself(Majority):
 class CountsInSteps(Majority):
     def may_read(self, up, slack):
         votes = len(up)
-        if slack > 0 and not self.has_missed:
+        if slack > 0 and self.has:
             votes += 1
         return votes > self.nodes - votes
 

@@ -57,7 +57,7 @@ def with_false_lemmas(result: ProofResult, false_lemmas: Sequence[FailedObligati
     result = replace(result, lemmas=tuple(lemmas))
     if not isinstance(result.verdict, Inconclusive):
         return result
-    return replace(result, diagnosis=Diagnosis(tuple(false_lemmas)), missing_lemma=None)
+    return replace(result, diagnosis=Diagnosis(tuple(false_lemmas)), missing_lemma=None, why_no_lemmas=None)
 
 
 def _used_lemmas(selection: GoalSelection, best: ProofAttempt) -> tuple[FoundLemma, ...]:

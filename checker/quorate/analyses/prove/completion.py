@@ -22,6 +22,7 @@ from quorate.analyses.prove.other_values import OtherValues
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters, protocol_settings
 from quorate.analyses.prove.session import ProofSession
 from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_digest import system_digest
 from quorate.data.errors import LoadError
 from quorate.data.next_steps import FalseElsewhere, MissingLemma
 from quorate.data.obligations import Diagnosis, Finding
@@ -30,6 +31,7 @@ from quorate.data.results import FoundLemma
 from quorate.data.verdict import Proved, Violated
 from quorate.host.cache import CacheEntry
 from quorate.host.deadline import Deadline
+from quorate.host.question import UndescribableError
 from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_entry
 from quorate.smt.query_files import saving_queries
@@ -130,12 +132,12 @@ class ProofCompletion:
         A user who then adds a false lemma gets its counterexample without waiting for the same failure.
         """
         try:
-            system = self.build.system(self.session.candidates)
-        except LoadError:
+            code = system_digest(self.build.system(self.session.candidates)).digest
+        except (LoadError, UndescribableError):
             return CacheEntry(None)
         options = self.options
         question = (
-            system,
+            code,
             self.build.model._meta.parameter_values,
             options.unbounded,
             self.optional,

@@ -8,7 +8,7 @@ PROOF_ERRORS = (
     Entry(
         "Q801",
         "cannot be encoded for every parameter value",
-        "A loop must amount to `any` or `all`, or have independent iterations. Type bounds must be defined for every "
+        "A loop must search, accumulate, or have independent iterations. Type bounds must be defined for every "
         "parameter value. Give the parameter a fixed value, or restrict its range: `Param(3, minimum=1)`.",
         """\
 class Cake(Model):

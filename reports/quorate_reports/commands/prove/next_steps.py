@@ -54,13 +54,13 @@ def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out:
     """Write the counterexample to induction as its difference from a reachable state, and how to exclude it."""
     page.blank()
     page.line((missing_lemma_headline(missing), WARN), hang=2)
-    reach = "is unreachable" if missing.is_unreachable else "was not reached by an incomplete search"
     size = f" with {format_parameters(missing.trace.parameters)}" if missing.trace.parameters else ""
-    page.line(f"Otherwise, the state below is a reachable one{size}. As it is, it {reach}.", indent=2, hang=0)
+    reach = "The state below is unreachable" if missing.is_unreachable else "A partial search missed the state below"
+    page.line(f"{reach}{size}, and differs only in that from a reachable one.", indent=2, hang=0)
     page.blank()
     write_trace(page, missing.trace)
     page.blank()
-    page.line("A lemma that excludes this state is missing. Complete this one, and add it to the model's `lemmas`:")
+    page.line("Complete this lemma so that it excludes the state, and add it to `lemmas`:")
     page.blank()
     _write_source(page, missing.skeleton)
     if missing.candidate is not None:
