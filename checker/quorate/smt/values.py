@@ -67,11 +67,11 @@ class FilteredList(BoundedSequence):
         vars(self).update(pairs=pairs, _count=count, _compact=compact)
 
     @cached_property
-    def length(self) -> IntTerm:  # type: ignore[override]
+    def length(self) -> IntTerm:
         return self._count()
 
     @cached_property
-    def items(self) -> tuple[Value, ...]:  # type: ignore[override]
+    def items(self) -> tuple[Value, ...]:
         return self._compact().items
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -48,7 +48,7 @@ class OtherValues:
         self.settings = [name for name in protocol_settings(model) if name in free][:MAX_VARIED_SETTINGS]
         named_counts = [name for name in model._meta.parameters() if name in node_count_parameters(model)]
         self.counts = [name for name in named_counts if name in free][:MAX_VARIED_COUNTS]
-        self.given = {name: int(model._meta.parameters_in_use[name]) for name in (*self.settings, *self.counts)}
+        self.given = _integer_values(build, [*self.settings, *self.counts])
         self._traces: dict[ModelBuild, Trace | None] = {}
 
     def find_violation(self) -> FalseElsewhere | None:
@@ -110,7 +110,7 @@ class OtherValues:
             if instance not in self._traces and len(self._traces) >= MAX_SEARCHES:
                 raise BudgetExhausted
             if self._violation(instance) is not None:
-                violating.append({name: int(instance.model._meta.parameters_in_use[name]) for name in self.given})
+                violating.append(_integer_values(instance, self.given))
                 return 0
             confirmations += 1
         return confirmations
@@ -137,6 +137,10 @@ class OtherValues:
             with suppress(LoadError):
                 self._traces[instance] = reachable.first_violation_trace(self.goals)
         return self._traces[instance]
+
+
+def _integer_values(build: ModelBuild, names: Iterable[str]) -> dict[str, int]:
+    return {name: build.model._meta.parameter_values[name] for name in names}
 
 
 def _slack(assumption: Assume, values: Changes) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Literal
 
@@ -329,7 +329,8 @@ class _DiagramBuilder:
         values = self.lane_state.values_at(number, len(self.lanes), is_last=number == len(self.steps) - 1)
         if number == 0:
             call = "start" if step.action is None else format_short_call(step.action, step.arguments)
-            return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state, lane_values=values)
+            row = DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state, lane_values=values)
+            return replace(row, milestones=tuple(map(describe_difference, unreachable_parts(self.trace))))
         lane = self._step_lane(number)
         involved = [value for value in step.arguments.values() if value not in step.bystanders]
         if self.lane_state.only_observes(number):
@@ -362,17 +363,12 @@ class _DiagramBuilder:
             failure=step.failure,
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
-            milestones=self._milestones(number, step),
+            milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
             is_titled=bool(step.title),
             lane_values=values,
             is_new=self.trace.is_new_step(number),
             is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )
-
-    def _milestones(self, number: int, step: StepData) -> tuple[str, ...]:
-        if number == 0 and (differences := unreachable_parts(self.trace)):
-            return tuple(map(describe_difference, differences))
-        return tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number))
 
     def _leaves_unchanged(self, number: int, lane: int) -> bool:
         """Return True if the node on a lane has state of its own, and step `number` changes none of it."""

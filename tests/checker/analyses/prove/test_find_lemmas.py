@@ -3,7 +3,28 @@
 import pytest
 
 import quorate
-from quorate import Bool, Map, Model, Node, Param, Set, Var, action, invariant, process, require
+from quorate import (
+    Bool,
+    Bound,
+    Int,
+    Map,
+    Message,
+    Model,
+    Network,
+    Node,
+    Option,
+    Param,
+    Record,
+    Set,
+    Var,
+    action,
+    invariant,
+    process,
+    prove,
+    receive,
+    require,
+    within,
+)
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.analyses.prove.lemmas.type_atoms import AtomGenerator
@@ -159,3 +180,86 @@ def test_timeout_is_reported():
     result = quorate.find_lemmas(Turns(), max_time=1e-6)
     assert not result.found
     assert "time" in result.reason
+
+
+class Panel(Model):
+    """Its quorums are counted in a local, in a helper and in a loop."""
+
+    judges = Param(3)
+    Judge = Node(judges)
+    Verdict = Message(src=Judge, is_guilty=Bool())
+    network = Network(Verdict)
+    has_spoken = Set(Judge, init=set())
+    is_convicted = Bool(init=False)
+    is_acquitted = Bool(init=False)
+
+    @action(j=Judge, is_guilty=Bool())
+    def speak(self, j, is_guilty):
+        require(j not in self.has_spoken)
+        self.has_spoken.add(j)
+        self.network.send(self.Verdict(src=j, is_guilty=is_guilty))
+
+    @action
+    def convict(self):
+        ayes = {m.src for m in self.network.of(self.Verdict) if m.is_guilty}
+        require(len(self.Judge) < 2 * len(ayes))
+        self.is_convicted = True
+
+    def count_noes(self):
+        noes = 0
+        for j in self.Judge:
+            if self.Verdict(src=j, is_guilty=False) in self.network:
+                noes += 1
+        return noes
+
+    @action
+    def acquit(self):
+        if self.count_noes() > self.judges // 2:
+            self.is_acquitted = True
+
+    @invariant
+    def one_outcome(self):
+        return not (self.is_convicted and self.is_acquitted)
+
+
+class Prices(Model):
+    """Its lemmas compare the fields of records inside options and messages."""
+
+    shelves = Param(2)
+    revisions = Bound(3)
+    Shelf = Node(shelves)
+    Tag = Record(revision=Int(1, revisions), is_on_sale=Bool(), expires=Option(Int(1, revisions)))
+    Notice = Message(shelf=Shelf, tag=Tag)
+    network = Network(Notice)
+    latest = Int(0, revisions, init=0)
+    office = Map(Shelf, Option(Tag), init=None)
+    till = Map(Shelf, Option(Tag), init=None)
+
+    @action(s=Shelf, is_on_sale=Bool(), expires=Option(Int(1, revisions)))
+    def reprice(self, s, is_on_sale, expires):
+        within(self.latest < self.revisions)
+        self.latest += 1
+        self.office[s] = self.Tag(revision=self.latest, is_on_sale=is_on_sale, expires=expires)
+        self.network.send(self.Notice(shelf=s, tag=self.office[s]))
+
+    @receive(Notice)
+    def update(self, m):
+        old = self.till[m.shelf]
+        require(old is None or old.revision < m.tag.revision)
+        self.till[m.shelf] = m.tag
+
+    @invariant
+    def same_revision_same_tag(self):
+        return all(
+            till == self.office[s]
+            for s, till in self.till.items()
+            if till is not None and self.office[s] is not None and till.revision >= self.office[s].revision
+        )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("model", "free"), [(Panel, ("judges",)), (Prices, ("shelves", "revisions"))])
+def test_inferred_lemmas_prove_any_size(model, free):
+    result = prove(model, generalize=True, workers=1)
+    assert result
+    assert (result.unbounded, result.tried) == (free, ())

@@ -154,7 +154,7 @@ class ClauseSearch:
         cone = self._atoms_in_cone(step.action, claim) & usable if self.sliced else usable
         for atoms in dict.fromkeys((cone, usable)):
             costs = self._candidates(rows, atoms, 150, 20_000)
-            if inductive := self._inductive_clauses(costs):
+            if inductive := self._inductive_clauses(costs, self.claims):
                 self.budget.stats.inductive += len(inductive)
                 return inductive
             if best := self._best_candidate(costs | self._candidates(rows, atoms, 1000, 100_000), step.action, claim):
@@ -194,12 +194,12 @@ class ClauseSearch:
                 return [best]
             self._record_cti(self.checker.last_cti())
 
-    def _inductive_clauses(self, costs: Mapping[Clause, float]) -> list[Clause]:
-        """Return up to `MAX_LEMMAS_PER_CTI` candidates that are inductive relative to the claims, cheapest first."""
+    def _inductive_clauses(self, costs: Mapping[Clause, float], assumed: Sequence[Claim]) -> list[Clause]:
+        """Return up to `MAX_LEMMAS_PER_CTI` candidates that are inductive relative to `assumed`, cheapest first."""
         inductive: list[Clause] = []
         for clause in itertools.islice(filter(self.finder.holds, sorted(costs, key=costs.__getitem__)), MAX_CANDIDATES):
             self._examined.add(clause)
-            if self.checker.is_inductive(clause, [*self.claims, *inductive]):
+            if self.checker.is_inductive(clause, [*assumed, *inductive]):
                 inductive.append(clause)
                 if len(inductive) == MAX_LEMMAS_PER_CTI:
                     break
@@ -255,6 +255,13 @@ class ClauseSearch:
             assert not isinstance(failed, int)
             lemmas.remove(failed)
         return {lemma: self._support[lemma] for lemma in reversed(lemmas)}
+
+    def exclude(self, state: State, assumed: Sequence[Claim]) -> bool:
+        """Add lemmas that exclude a state and are inductive relative to `assumed`. Return False if there are none."""
+        rows = self.table.state_rows(self.table.codec.encode(state), self._assignments)
+        clauses = self._inductive_clauses(self._candidates(rows, frozenset(self.tables.usable), 150, 20_000), assumed)
+        self.lemmas += clauses
+        return bool(clauses)
 
     def excluding_lemmas(self, state: State) -> list[Clause]:
         """Return the lemmas that are false in a state, the most readable first."""

@@ -79,7 +79,7 @@ class LemmaInference:
         self.on_progress("looking for the nearest counterexample to induction")
         self.budget.remaining = EXPLANATION_SECONDS
         name = next(self._unused_names("missing_lemma", "missing_lemma_{}"))
-        with suppress(BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
+        with suppress(DeadlineExceeded, KeyboardInterrupt):
             return find_missing_lemma(search, lambda clauses: self._render_lemmas(clauses, search.vocabulary), name)
         return None
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from textwrap import wrap
 
@@ -11,6 +13,7 @@ from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
 from quorate.analyses.prove.lemmas.consecution import Claim
 from quorate.analyses.prove.lemmas.nearest_cti import NearestCti, NearestCtiFinder
 from quorate.analyses.prove.lemmas.vocabulary import Clause
+from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted
 from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import join_names
 from quorate.data.next_steps import MissingLemma
@@ -20,31 +23,43 @@ from quorate.language.types.records import selector
 
 KEY_NAMES = {True: "ijkl", False: "tuvw"}
 """The loop variables of a skeleton, for nodes and for other keys."""
+MAX_EASY_COUNTEREXAMPLES = 10
+Renderer = Callable[[Sequence[Clause]], tuple[FoundLemma, ...]]
 
 
-def find_missing_lemma(
-    search: ClauseSearch, render: Callable[[Sequence[Clause]], tuple[FoundLemma, ...]], name: str
-) -> MissingLemma | None:
-    """Return what keeps a property from being inductive at the size of `search`, or None if nothing does.
+def find_missing_lemma(search: ClauseSearch, render: Renderer, name: str) -> MissingLemma | None:
+    """Return what keeps a property from being inductive at the size of `search`, or None if that is unknown.
 
-    The skeleton gets the given `name`. Raises BudgetExhausted.
+    The skeleton gets the given `name`.
     """
-    properties = range(len(search.properties))
-    supported = search.supported_lemmas()
     finder = NearestCtiFinder(search.checker, search.table.sample)
-    # Prefer a counterexample that even the unproved candidates allow, because no more search would exclude it.
-    for lemmas in (search.lemmas, list(supported)):
-        for index in properties:
-            if (cti := finder.find(index, [*properties, *lemmas])) is None:
-                continue
-            if not cti.cells:
-                # The property is false at this size, so no lemma can help.
+    missing = None
+    with suppress(BudgetExhausted):
+        # The search gave up at its first hard counterexample, so there may be easy ones left. Exclude those first.
+        for _ in range(MAX_EASY_COUNTEREXAMPLES):
+            supported = search.supported_lemmas()
+            index, cti = _remaining_cti(search, finder, list(supported))
+            if cti is None or not cti.cells:
+                # A counterexample from a reachable state shows that no lemma can help.
                 return None
             useful = _useful_lemmas(search, supported)
             rendered = render([*useful, *search.excluding_lemmas(cti.before)[:1]])
             candidate = rendered[-1] if len(rendered) > len(useful) else None
-            return replace(_describe(search, index, cti, name), useful=rendered[: len(useful)], candidate=candidate)
-    return None
+            missing = replace(_describe(search, index, cti, name), useful=rendered[: len(useful)], candidate=candidate)
+            if not search.exclude(cti.before, [*range(len(search.properties)), *supported]):
+                break
+    return missing
+
+
+def _remaining_cti(
+    search: ClauseSearch, finder: NearestCtiFinder, supported: Sequence[Clause]
+) -> tuple[int, NearestCti | None]:
+    """Return a property's index and counterexample. Prefer one that even the unproved candidate lemmas allow."""
+    properties = range(len(search.properties))
+    for lemmas, index in itertools.product((search.lemmas, supported), properties):
+        if (cti := finder.find(index, [*properties, *lemmas])) is not None:
+            return index, cti
+    return 0, None
 
 
 def _useful_lemmas(search: ClauseSearch, supported: Mapping[Clause, frozenset[Claim]]) -> list[Clause]:

@@ -6,8 +6,8 @@ Its formulas are discarded.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -68,13 +68,12 @@ class _TolerantExecutor(ParameterizedExecutor):
         self._enclosing: list[Any] = []
 
     def evaluate(self, node: ir.Expr) -> Value:
-        with self._recovering(node):
-            return super().evaluate(node)
-        return self._unknown(node.type)
+        is_encoded, value = self._attempt(node, super().evaluate)
+        return value if is_encoded else self._unknown(node.type)
 
     def exec_statement(self, node: ir.Statement) -> None:
-        with self._recovering(node):
-            super().exec_statement(node)
+        is_encoded, _ = self._attempt(node, super().exec_statement)
+        if is_encoded:
             return
         if isinstance(node, ir.For):
             # The loop may have been refused before its body was read.
@@ -84,16 +83,16 @@ class _TolerantExecutor(ParameterizedExecutor):
         for slot in assigned_slots(node):
             self.locals[slot] = self._unknown(self._local_types[slot])
 
-    @contextmanager
-    def _recovering(self, node: Any) -> Iterator[None]:
-        """Record a refusal of `node`, and undo what the attempt has left behind."""
+    def _attempt(self, node: Any, encode: Callable[[Any], Value]) -> tuple[bool, Value]:
+        """Return True and the encoding of `node`, or else record the refusal and undo what the attempt has done."""
         saved = list(self.path), dict(self.exits), dict(self.locals), self.loop_depth
         self._enclosing.append(node)
         try:
-            yield
+            return True, encode(node)
         except CannotEncode as error:
             self._record(error)
             self.path, self.exits, self.locals, self.loop_depth = saved
+            return False, None
         finally:
             self._enclosing.pop()
 
