@@ -72,7 +72,8 @@ def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out:
         page.blank()
         page.line(
             f"The lemma may concern the order of the messages in {printable(missing.queue)}, which inference does not "
-            "try. Loop over combinations(..., 2) of them to state it; such a lemma is proved at one size only."
+            f"try. `combinations(m.{printable(missing.queue)}.of(TYPE), 2)` has the messages of one type in order; to "
+            "relate two types, merge them into one. Such a lemma is proved at one size only."
         )
     if has_timed_out and missing.candidate is not None:
         page.blank()

@@ -272,8 +272,11 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult, *, verbose: bool
             page.blank()
             page.line(printable(lemma.sentence), indent=2, hang=2)
             page.line((printable(lemma.condition), BOLD), indent=6, hang=2)
+        if not is_fully_parameterized(result) and _has_size(result):
+            page.blank()
+            page.line("`--save FILE` writes them as Python.", indent=2)
     # An unblocked CTI is not reported here; `_write_unproved` shows it with its trace.
-    is_explained = result.refused or shown_missing_lemma(result) is not None
+    is_explained = result.refused or result.weak_spots or shown_missing_lemma(result) is not None
     if isinstance(result.why_no_lemmas, OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) and not is_explained:
         page.blank()
         text = printable(describe_failure(result.why_no_lemmas))
@@ -282,8 +285,7 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult, *, verbose: bool
             f"{text if isinstance(result.why_no_lemmas, OnlyInstanceProved) else text[:1].upper() + text[1:]}.",
             indent=2,
         )
-        if not result.weak_spots:
-            page.line(_inference_hint(result.why_no_lemmas), indent=2)
+        page.line(_inference_hint(result.why_no_lemmas), indent=2)
 
 
 def _inference_hint(failure: OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed) -> str:

@@ -77,12 +77,27 @@ def expected(name, start=0):
 
 
 def test_every_refusal_has_a_case():
-    assert REFUSED.keys() == CATALOG.keys() - {"COUNT_OF_MESSAGES"}
+    assert REFUSED.keys() == CATALOG.keys() - {"COUNT_OF_MESSAGES", "NO_DUPLICATES"}
 
 
 @pytest.mark.parametrize("name", REFUSED)
 def test_a_construct_is_reported_at_its_line(name, tmp_path):
     assert blockers(model_with(REFUSED[name], tmp_path)) == [expected(name)]
+
+
+@pytest.mark.parametrize(
+    ("condition", "weak"),
+    [
+        ("len({self.term[n] for n in self.up}) == len(self.up)", [refusals.NO_DUPLICATES]),
+        ("len(set(terms)) == len(terms)", [refusals.NO_DUPLICATES]),
+        ("len([n for n in self.N if self.term[n]]) == len(self.up)", []),
+    ],
+)
+def test_a_test_for_duplicates_has_a_weak_encoding(condition, weak, tmp_path):
+    model = model_with(f"terms = [self.term[n] for n in self.up]\nself.highest = int({condition})", tmp_path)
+    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver.transition(0)
+    assert list(dict.fromkeys(solver.theory.weak_encodings)) == weak
 
 
 def test_a_filtered_list_is_not_unrolled_in_its_unsorted_order(tmp_path):

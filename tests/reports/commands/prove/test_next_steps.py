@@ -136,6 +136,45 @@ class Begin(Model):
     def done_after_start(self):
         return self.is_started or not self.done
 """
+TICKER = """\
+from itertools import combinations
+
+from quorate import *
+
+
+@invariant
+def is_newer(m):
+    return m.shown <= m.sent and all(m.shown < quote.number <= m.sent for quote in m.network.of(m.Quote))
+
+
+@invariant
+def is_sorted(m):
+    return all(earlier.number < later.number for earlier, later in combinations(m.network.of(m.Quote), 2))
+
+
+class Ticker(Model):
+    feed = Party()
+    screen = Party()
+    Quote = Message(src=feed, dst=screen, number=Int(1, 2))
+    network = Network(Quote, order="fifo", capacity=2)
+    sent = Int(0, 2, init=0)
+    shown = Int(0, 2, init=0)
+
+    @action
+    def publish(self):
+        require(self.sent < 2)
+        self.sent += 1
+        self.network.send(self.Quote(src=self.feed, dst=self.screen, number=self.sent))
+
+    @receive(Quote)
+    def show(self, m):
+        self.shown = m.number
+
+    @invariant
+    def has_the_latest(self):
+        numbers = [quote.number for quote in self.network.of(self.Quote)]
+        return len(numbers) == len(set(numbers)) == self.sent - self.shown and is_newer(self)
+"""
 
 
 @pytest.fixture
@@ -200,6 +239,14 @@ def test_a_failed_proof_shows_the_difference_and_saves_the_lemmas_that_help(prov
     assert all(position % 3 == 0 for _, position in nearest["position"]["#map"])
 
     assert prove(STRIDES, "--with", "model.py:is_aligned")[0] == 0
+
+
+def test_a_lemma_about_the_order_in_a_queue_gets_a_skeleton_that_proves_it(prove):
+    code, text = prove(TICKER)
+    assert code == 20
+    assert "What always holds for the order of the messages in m.network" in text
+    assert "for earlier, later in combinations(m.network.of(m.Quote), 2)" in text
+    assert prove(TICKER, "--with", "model.py:is_sorted")[0] == 0
 
 
 def test_a_false_lemma_fails_without_repeating_the_inference(prove, monkeypatch):

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import itertools
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from textwrap import wrap
+from typing import Any
 
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
@@ -106,7 +108,11 @@ def _skeleton(search: ClauseSearch, cti: NearestCti, others: Sequence[str], name
     subjects: dict[str, None] = {}
     for cell in cti.cells:
         kind = search.build.model._meta.variables[cell.variable]
-        if isinstance(kind, NetworkType):
+        if isinstance(kind, NetworkType) and _differs_in_order(kind, cti, cell.variable):
+            subjects[f"the order of the messages in m.{cell.variable}"] = None
+            for message in itertools.islice(_differing_messages(kind, cti, cell.variable), 1):
+                loops[f"for earlier, later in combinations(m.{cell.variable}.of(m.{message}), 2)"] = None
+        elif isinstance(kind, NetworkType):
             for message in _differing_messages(kind, cti, cell.variable):
                 subjects[f"each {message} in m.{cell.variable}"] = None
                 loops[f"for {message.lower()}_message in m.{cell.variable}.of(m.{message})"] = None
@@ -118,11 +124,22 @@ def _skeleton(search: ClauseSearch, cti: NearestCti, others: Sequence[str], name
     return f"@invariant\ndef {name}(m):\n    {doc}\n    return {body}\n"
 
 
-def _differing_messages(network: NetworkType, cti: NearestCti, variable: str) -> Iterator[str]:
-    """Yield the names of the message types whose messages differ, or are in another order."""
+def _network_contents(network: NetworkType, cti: NearestCti, variable: str) -> list[Any]:
+    """Return the messages of the counterexample, and those of the reachable state."""
     contents = [state[variable] for state in (cti.before, cti.reachable)]
     if network.form == "fifo":
-        contents = [[message for queue in queues.values() for message in queue] for queues in contents]
+        return [[message for queue in queues.values() for message in queue] for queues in contents]
+    return contents
+
+
+def _differs_in_order(network: NetworkType, cti: NearestCti, variable: str) -> bool:
+    before, reachable = _network_contents(network, cti, variable)
+    return network.form == "fifo" and Counter(before) == Counter(reachable)
+
+
+def _differing_messages(network: NetworkType, cti: NearestCti, variable: str) -> Iterator[str]:
+    """Yield the names of the message types whose messages differ, or are in another order."""
+    contents = _network_contents(network, cti, variable)
     for kind in network.messages:
         before, reachable = (
             [message for message in messages if message._type.name == kind.name] for messages in contents

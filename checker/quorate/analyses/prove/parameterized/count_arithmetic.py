@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from typing import Any
 
+from quorate.analyses.prove.parameterized import refusals
 from quorate.analyses.prove.parameterized.cardinality import (
     Count,
     CountExpr,
@@ -74,6 +75,8 @@ def compare_numbers(theory: ModelTheory, operator: str, a: Value, b: Value) -> B
         if difference.factor < 0:
             difference, operator = _multiply(difference, -1), SWAPPED_COMPARISON[operator]
         return compare_count(theory, operator, difference.count.scaled(difference.factor), -difference.shift)
+    if operator == "eq" and _counted_sorts(a) and _counted_sorts(b) and _counted_sorts(a) != _counted_sorts(b):
+        theory.on_weak_encoding(refusals.NO_DUPLICATES)
     a, b = count_to_term(theory, a), count_to_term(theory, b)
     if operator == "eq":
         return equal_terms(a, b)
@@ -98,6 +101,11 @@ def choose_count(theory: ModelTheory, test: BoolTerm, a: Value, b: Value) -> Cou
         either = or_(and_(test, in_a(member)), and_(not_(test), in_b(member)))
         return CountExpr((*shared, (variables, either, 1)), offset + a.offset)
     return CountExpr(shared, offset).plus(a.guarded_by(test)).plus(b.guarded_by(not_(test)))
+
+
+def _counted_sorts(value: Value) -> list[str]:
+    groups = value.groups if isinstance(value, CountExpr) else ()
+    return [variable.sort().name() for variables, _, _ in groups for variable in variables]
 
 
 def _have_one_factor(*values: Value) -> bool:
