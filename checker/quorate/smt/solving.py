@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import signal
+from collections.abc import Sequence
 from typing import Any
 
 import z3
@@ -23,11 +24,7 @@ def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: floa
         seconds = min((limit for limit in limits if limit is not None), default=None)
         if seconds is not None:
             solver.set("timeout", int(1000 * max(MIN_QUERY_SECONDS, seconds)))
-        # `solver.check` spends longer on checking hundreds of assumptions than z3 does on an easy query.
-        literals = (z3.Ast * len(assumptions))(*(literal.as_ast() for literal in assumptions))
-        status = z3.CheckSatResult(
-            z3.Z3_solver_check_assumptions(solver.ctx.ref(), solver.solver, len(literals), literals)
-        )
+        status = _check_assuming(solver, assumptions) if assumptions else solver.check()
         if status != z3.unknown:
             return status
         reason = solver.reason_unknown()
@@ -37,3 +34,9 @@ def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: floa
         deadline.check()
         if reason not in ("timeout", "canceled") or (stop_at is not None and deadline.clock() >= stop_at):
             return status
+
+
+def _check_assuming(solver: Any, assumptions: Sequence[Any]) -> Any:
+    # `solver.check` spends longer on checking hundreds of assumptions than z3 does on an easy query.
+    literals = (z3.Ast * len(assumptions))(*(literal.as_ast() for literal in assumptions))
+    return z3.CheckSatResult(z3.Z3_solver_check_assumptions(solver.ctx.ref(), solver.solver, len(literals), literals))

@@ -140,7 +140,7 @@ class OtherValues:
 
 
 def _integer_values(build: ModelBuild, names: Iterable[str]) -> dict[str, int]:
-    return {name: build.model._meta.parameter_values[name] for name in names}
+    return {name: int(build.model._meta.parameter_values[name]) for name in names}
 
 
 def _slack(assumption: Assume, values: Changes) -> int:

@@ -57,7 +57,7 @@ class NoSourceError(Exception):
 
 
 @dataclass(frozen=True)
-class Scope:
+class SourceScope:
     """The source of each local by slot, and the conditions and loops under which some code runs."""
 
     names: dict[int, str]
@@ -79,14 +79,14 @@ class PythonWriter:
 
     # -- walking
 
-    def expressions(self, action: ir.ActionIR) -> Iterator[tuple[ir.Expr, Scope]]:
-        """Yield each expression with its scope. The variables of `Scope.loops` are `FREE0_`, `FREE1_` and so on."""
-        scope = Scope({})
+    def expressions(self, action: ir.ActionIR) -> Iterator[tuple[ir.Expr, SourceScope]]:
+        """Yield each expression with its scope. The variables of its `loops` are `FREE0_`, `FREE1_` and so on."""
+        scope = SourceScope({})
         for choice in action.choices:
             scope = self._inside_loop(scope, choice.slot, choice.domain)
         yield from self._in_block(action.body, scope)
 
-    def _inside_loop(self, scope: Scope, slot: int, domain: ir.Domain) -> Scope:
+    def _inside_loop(self, scope: SourceScope, slot: int, domain: ir.Domain) -> SourceScope:
         name = f"FREE{len(scope.loops)}_"
         try:
             loop = name, domain, self._domain(domain, scope)
@@ -94,14 +94,14 @@ class PythonWriter:
             return scope
         return replace(scope, names={**scope.names, slot: name}, loops=(*scope.loops, loop))
 
-    def _assuming(self, scope: Scope, condition: ir.Expr, *, holds: bool = True) -> Scope:
+    def _assuming(self, scope: SourceScope, condition: ir.Expr, *, holds: bool = True) -> SourceScope:
         try:
             text = self.write(condition, scope)
         except NoSourceError:
             return scope
         return replace(scope, conditions=(*scope.conditions, text if holds else f"(not {text})"))
 
-    def _in_block(self, body: Sequence[ir.Statement], scope: Scope) -> Iterator[tuple[ir.Expr, Scope]]:
+    def _in_block(self, body: Sequence[ir.Statement], scope: SourceScope) -> Iterator[tuple[ir.Expr, SourceScope]]:
         for statement in body:
             match statement:
                 case ir.Assign(_, value):
@@ -124,7 +124,7 @@ class PythonWriter:
                 case _:
                     yield from self._in_expression(statement, scope)
 
-    def _in_expression(self, node: Any, scope: Scope) -> Iterator[tuple[ir.Expr, Scope]]:
+    def _in_expression(self, node: Any, scope: SourceScope) -> Iterator[tuple[ir.Expr, SourceScope]]:
         if isinstance(node, ir.Expr):
             yield node, scope
         match node:
@@ -152,13 +152,13 @@ class PythonWriter:
                 for child in reversed(child_nodes(node)):
                     yield from self._in_expression(child, scope)
 
-    def _assign(self, assignment: ir.Assign, scope: Scope) -> None:
+    def _assign(self, assignment: ir.Assign, scope: SourceScope) -> None:
         try:
             scope.names[assignment.slot] = self.write(assignment.value, scope)
         except NoSourceError:
             scope.names.pop(assignment.slot, None)
 
-    def _accumulate(self, loop: ir.For, scope: Scope) -> None:
+    def _accumulate(self, loop: ir.For, scope: SourceScope) -> None:
         """Bind the locals that a loop assigns to the equivalent comprehensions, or to nothing."""
         accumulation = as_accumulation(loop, scope.names.keys())
         if accumulation is None:
@@ -170,7 +170,7 @@ class PythonWriter:
 
     # -- writing
 
-    def write(self, node: ir.Expr, scope: Scope) -> str:
+    def write(self, node: ir.Expr, scope: SourceScope) -> str:
         """Return the source of an expression, in parentheses unless it is a name. Raises NoSourceError."""
         match node:
             case ir.Local(_, slot) if slot in scope.names:
@@ -184,7 +184,7 @@ class PythonWriter:
                 return self.write(second, scope)
         return f"({self._write_compound(node, scope)})"
 
-    def _run(self, body: Sequence[ir.Statement], scope: Scope) -> None:
+    def _run(self, body: Sequence[ir.Statement], scope: SourceScope) -> None:
         """Bind the locals of a helper without branches."""
         for statement in body:
             match statement:
@@ -199,7 +199,7 @@ class PythonWriter:
                 case _:
                     raise NoSourceError
 
-    def _write_compound(self, node: ir.Expr, scope: Scope) -> str:
+    def _write_compound(self, node: ir.Expr, scope: SourceScope) -> str:
         def each(nodes: Sequence[ir.Expr]) -> list[str]:
             return [self.write(part, scope) for part in nodes]
 
@@ -230,7 +230,7 @@ class PythonWriter:
                 return FOLD_FORMATS[kind].format(self._generator(node, scope))
         raise NoSourceError
 
-    def _generator(self, fold: ir.Fold, scope: Scope) -> str:
+    def _generator(self, fold: ir.Fold, scope: SourceScope) -> str:
         clauses = []
         for loop in fold.loops:
             if scope.depth == len(LOOP_VARIABLES):
@@ -243,7 +243,7 @@ class PythonWriter:
             clauses.append(f"for {name} in {domain}" + (f" if {' and '.join(conditions)}" if conditions else ""))
         return f"{self.write(fold.element, scope)} {' '.join(clauses)}"
 
-    def _domain(self, domain: ir.Domain, scope: Scope) -> str:
+    def _domain(self, domain: ir.Domain, scope: SourceScope) -> str:
         match domain:
             case ir.AllOf(kind) if (declared := self.declared_type(kind)) in self.bound.domains:
                 return self.bound.domains[declared]

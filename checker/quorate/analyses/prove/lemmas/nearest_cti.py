@@ -25,7 +25,7 @@ SHORTLIST = 50
 
 
 @dataclass(frozen=True)
-class Cell:
+class StateCell:
     """A part of a state variable. Its `path` has the type of each map key, and the name of each record field."""
 
     variable: str
@@ -42,7 +42,7 @@ class NearestCti:
     before: State
     after: State
     reachable: State
-    cells: tuple[Cell, ...]
+    cells: tuple[StateCell, ...]
 
 
 class NearestCtiFinder:
@@ -87,7 +87,7 @@ class NearestCtiFinder:
                 step = checker.last_cti()
         return step.action, step.before, step.after
 
-    def _pin(self, position: int, cell: Cell) -> Any:
+    def _pin(self, position: int, cell: StateCell) -> Any:
         key = position, repr(cell.value)
         if key not in self._pins:
             is_equal = encoder_for(cell.kind).equal(self._symbolic[position].value, cell.value)
@@ -104,19 +104,19 @@ class NearestCtiFinder:
         )
         return min(nearest, key=lambda other: len(self._differences(state, other)))
 
-    def _differences(self, a: State, b: State) -> tuple[Cell, ...]:
+    def _differences(self, a: State, b: State) -> tuple[StateCell, ...]:
         pairs = zip(self._concrete_cells(a), self._concrete_cells(b), strict=True)
         return tuple(cell for cell, other in pairs if cell.value != other.value)
 
-    def _concrete_cells(self, state: State) -> list[Cell]:
+    def _concrete_cells(self, state: State) -> list[StateCell]:
         return self._cells(self.checker.encoding.encode_state(state))
 
-    def _cells(self, values: Sequence[Any]) -> list[Cell]:
+    def _cells(self, values: Sequence[Any]) -> list[StateCell]:
         variables = zip(self.checker.encoding.system.variables, values, strict=True)
-        return [cell for (name, kind), value in variables for cell in _split(Cell(name, (), kind, value))]
+        return [cell for (name, kind), value in variables for cell in _split(StateCell(name, (), kind, value))]
 
 
-def _split(whole: Cell) -> Iterator[Cell]:
+def _split(whole: StateCell) -> Iterator[StateCell]:
     """Yield the entries of a map, the fields of a record and the membership of each element of a set, recursively."""
     kind = whole.kind
     parts: list[tuple[tuple[Type | str, ...], Type]]
@@ -131,4 +131,4 @@ def _split(whole: Cell) -> Iterator[Cell]:
             yield whole
             return
     for (step, part_type), value in zip(parts, whole.value, strict=True):
-        yield from _split(Cell(whole.variable, (*whole.path, *step), part_type, value))
+        yield from _split(StateCell(whole.variable, (*whole.path, *step), part_type, value))

@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from quorate.analyses.prove.assumptions import is_unwrapping
 from quorate.analyses.prove.lemmas.clause_to_python import format_lemma
-from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, Scope, tidy
+from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, SourceScope, tidy
 from quorate.analyses.prove.lemmas.source_atoms import FREE_MARKER, unparse
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
@@ -36,7 +36,7 @@ def not_none_lemmas(
     return list(lemmas.values())
 
 
-def _lemma(writer: PythonWriter, name: str, action: str, optional: ir.Expr, scope: Scope) -> FoundLemma:
+def _lemma(writer: PythonWriter, name: str, action: str, optional: ir.Expr, scope: SourceScope) -> FoundLemma:
     if len(scope.loops) > len(VARIABLE_NAMES):
         raise NoSourceError
 
@@ -50,7 +50,7 @@ def _lemma(writer: PythonWriter, name: str, action: str, optional: ir.Expr, scop
     return format_lemma(name, given, source(f"{value} is not None"), loops, sentence)
 
 
-def _needed_loops(scope: Scope, value: str) -> Iterator[tuple[str, str]]:
+def _needed_loops(scope: SourceScope, value: str) -> Iterator[tuple[str, str]]:
     """Yield the loops whose variable occurs in the lemma, or that need not have any iteration."""
     text = " ".join((value, *scope.conditions, *(source for _, _, source in scope.loops)))
     for variable, domain, source in scope.loops:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 
-from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, Scope, tidy
+from quorate.analyses.prove.lemmas.ir_to_python import NoSourceError, PythonWriter, SourceScope, tidy
 from quorate.analyses.prove.lemmas.source_atoms import CALL_WEIGHT, MAX_ATOM_LENGTH, make_template, unparse
 from quorate.analyses.prove.lemmas.vocabulary import AtomTemplate
 from quorate.compiler import ir
@@ -38,7 +38,7 @@ def _signature(template: AtomTemplate) -> tuple[object, ...]:
     return frozenset(re.findall(r"\bm\.\w+", template.text)), len(template.free)
 
 
-def _templates_of(writer: PythonWriter, comparison: ir.Operate, scope: Scope) -> Iterator[AtomTemplate]:
+def _templates_of(writer: PythonWriter, comparison: ir.Operate, scope: SourceScope) -> Iterator[AtomTemplate]:
     count, threshold = (tidy(writer.write(operand, scope)) for operand in comparison.arguments)
     operator = comparison.operator
     if _reads_state(writer, threshold):
@@ -65,7 +65,7 @@ def _reads_state(writer: PythonWriter, node: ast.expr) -> bool:
     return "FREE" in text or any(name in writer.model._meta.variables for name in re.findall(r"\bm\.(\w+)", text))
 
 
-def _with_free_fields(writer: PythonWriter, text: str, scope: Scope) -> tuple[str, dict[str, Type]]:
+def _with_free_fields(writer: PythonWriter, text: str, scope: SourceScope) -> tuple[str, dict[str, Type]]:
     """Return a condition and the types of its free variables. Each field of a message becomes a variable of its own."""
     free = {name: writer.declared_type(domain.type) for name, domain, _ in scope.loops}
     for name, kind in list(free.items()):

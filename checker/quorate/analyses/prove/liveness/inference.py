@@ -97,7 +97,7 @@ class _StuckStateSearch(ClauseSearch):
         self.finder.add_cti(rows)
         costs = self._candidates(rows, frozenset(self.tables.usable), 1000, 100_000)
         holding = filter(self.finder.holds, sorted(costs, key=costs.__getitem__))
-        return self._inductive_clauses(costs) or list(itertools.islice(holding, 1))
+        return self._inductive_clauses(costs, self.claims) or list(itertools.islice(holding, 1))
 
     def _as_properties(self, claims: Iterable[int | Clause]) -> list[Property]:
         properties = []
