@@ -119,7 +119,11 @@ class _ClaimComparison:
     def _added_assumptions(self, old: ClaimScope, new: ClaimScope) -> Iterator[str]:
         yield from (condition for condition in new.conditions if condition not in old.conditions)
         yield from (phrase for phrase in new.assumptions if phrase not in old.assumptions)
-        if kinds := [kind for kind in new.possible_failures if kind not in old.possible_failures]:
+        assumed = set(old.possible_failures)
+        if "range" in assumed:
+            # Version 1.2.0 recorded a use of None as a range error.
+            assumed.add("none")
+        if kinds := [kind for kind in new.possible_failures if kind not in assumed]:
             yield f"that no step fails ({', '.join(kinds)})"
         recorded = (*old.fairness, *old.bounds)
         for assumption in (*new.fairness, *(() if self.has_same_states else new.bounds)):

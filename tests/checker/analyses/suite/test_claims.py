@@ -9,7 +9,9 @@ import pytest
 
 from quorate import prove, run_suite
 from quorate.analyses.suite import update
-from quorate.analyses.suite.baseline import format_baseline, read_baseline
+from quorate.analyses.suite.baseline import CheckRecord, format_baseline, read_baseline
+from quorate.analyses.suite.claim_comparison import find_lost_claims
+from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
 
@@ -302,3 +304,12 @@ def test_subclass_shares_the_line_of_a_proof_only_with_the_same_steps(body, line
     Path("sub.py").write_text(f"from lock import Lock\n\n\nclass Sub(Lock):\n    {body}\n")
     result = run(PROOF + '[[check]]\nmodel = "sub.py:Sub"\nproperties = ["unique"]')
     assert str(result).count(" unique  ") == lines
+
+
+@pytest.mark.parametrize(("recorded", "is_lost"), [(("range",), False), (("none",), False), (("index",), True)])
+def test_use_of_none_is_no_new_assumption_if_it_was_recorded_as_a_range_error(recorded, is_lost):
+    def record(failures):
+        scope = ClaimScope(possible_failures=failures)
+        return CheckRecord(claims=(SuiteClaim("m.py", Fingerprinted.of_text("safe"), EvidenceKind.PROVED, scope),))
+
+    assert bool(find_lost_claims("m.py", record(recorded), record(("none",)), has_same_states=False)) == is_lost
