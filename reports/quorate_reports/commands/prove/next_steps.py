@@ -56,7 +56,7 @@ def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out:
     page.line((missing_lemma_headline(missing), WARN), hang=2)
     size = f" with {format_parameters(missing.trace.parameters)}" if missing.trace.parameters else ""
     reach = "The state below is unreachable" if missing.is_unreachable else "A partial search missed the state below"
-    page.line(f"{reach}{size}, and differs only in that from a reachable one.", indent=2, hang=0)
+    page.line(f"{reach}{size}. Its other values match a reachable state.", indent=2, hang=0)
     page.blank()
     write_trace(page, missing.trace)
     page.blank()
@@ -72,8 +72,8 @@ def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out:
         page.blank()
         page.line(
             f"The lemma may concern the order of the messages in {printable(missing.queue)}, which inference does not "
-            f"try. `combinations(m.{printable(missing.queue)}.of(TYPE), 2)` has the messages of one type in order; to "
-            "relate two types, merge them into one. Such a lemma is proved at one size only."
+            f"try. `combinations(m.{printable(missing.queue)}.of(TYPE), 2)`, from itertools, yields the pairs of one "
+            "message type in order. To relate two types, merge them into one. Such a lemma is proved at one size only."
         )
     if has_timed_out and missing.candidate is not None:
         page.blank()

@@ -36,7 +36,7 @@ STORED_LIST = Refusal(
 )
 ORDER_IN_PAIR = Refusal(
     "use of combinations() that depends on the order of symmetric nodes, records or messages",
-    "test both orders, unless it is the order of a FIFO network, which is proved at one size only",
+    "the order in a FIFO network can be proved at one size only; in other cases, test both orders",
     "all(self.term[a] <= self.term[b] for a, b in permutations(self.up, 2))",
 )
 SEQUENCE_EXTREMUM = Refusal(
@@ -85,7 +85,7 @@ COUNT_OF_MESSAGES = Refusal(
     "len({m.src for m in self.network.of(self.Vote) if m.term == 1}) > self.nodes // 2",
 )
 NO_DUPLICATES = Refusal(
-    "count of distinct values against a count of their owners, which z3 cannot relate",
-    "compare each pair",
+    "count against a count of another type, which z3 cannot relate",
+    "to say that values are distinct, compare each pair",
     "all(self.term[a] != self.term[b] for a, b in combinations(self.up, 2))",
 )
