@@ -1,5 +1,7 @@
 """Inductive invariant inference: the atoms of a model, and the lemmas that are found."""
 
+from enum import Enum
+
 import pytest
 
 import quorate
@@ -26,9 +28,11 @@ from quorate import (
     within,
 )
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
+from quorate.analyses.prove.lemmas.quorum_tests import quorum_templates
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.analyses.prove.lemmas.type_atoms import AtomGenerator
 from quorate.analyses.prove.lemmas.vocabulary import LEMMA_IMPORTS, collect_atoms, load_properties
+from quorate.compiler.build import ModelBuild
 from quorate.data.verdict import Proved
 from quorate.language.loading.finder import find_model
 
@@ -263,3 +267,22 @@ def test_inferred_lemmas_prove_any_size(model, free):
     result = prove(model, generalize=True, workers=1)
     assert result
     assert (result.unbounded, result.tried) == (free, ())
+
+
+class Urgency(Enum):
+    LOW = 1
+    HIGH = 2
+
+
+class Petition(Token):
+    default = Param(Urgency.LOW)
+
+    @action(urgency=Urgency)
+    def submit(self, urgency):
+        if urgency == Urgency.HIGH or self.default == Urgency.HIGH:
+            require(2 * len(self.had) > self.nodes)
+
+
+def test_a_quorum_test_is_found_under_an_enum_that_the_state_lacks():
+    """Lemmas have no name for such an enum, and looking it up was an internal error."""
+    assert [template.text for template in quorum_templates(ModelBuild(Petition()), [])] == ["2 * len(m.had) > m.nodes"]
