@@ -400,14 +400,14 @@ AXIOMS = [
         "signature",
         "int_lt(self.params.node_count(node), threshold + other_min)",
         "int_lt(self.params.node_count(node), threshold + other_min + 1)",
-        on="Halves",
+        on="Survivors",
     ),
     fault(
         "an empty quorum has a member",
         "signature",
         "if self.params.is_valid(int_lt(0, threshold)):",
         "if True:",
-        on="Halves",
+        on="Survivors",
     ),
     fault(
         "sets that cover all nodes intersect",

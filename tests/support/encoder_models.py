@@ -4,6 +4,7 @@
 """
 
 from quorate import (
+    Assume,
     Bool,
     Int,
     Map,
@@ -166,6 +167,22 @@ class Halves(Cluster):
     @invariant
     def has_half(self):
         return 2 * len(self.yes) >= self.nodes or len(self.yes) >= self.nodes // 3
+
+
+class Survivors(Cluster):
+    """Neither these thresholds nor their complements are majorities, so each gets a sort of quorums."""
+
+    faults = Param(1, minimum=1)
+    half_survives = Assume(Cluster.nodes, at_least=2 * faults)
+    yes = Set(Cluster.N, init=set())
+
+    @action(n=Cluster.N)
+    def toggle(self, n):
+        self.yes ^= {n}
+
+    @invariant
+    def has_enough(self):
+        return len(self.yes) >= self.nodes - self.faults or len(self.yes) >= self.nodes - 2 * self.faults
 
 
 class Complements(Cluster):

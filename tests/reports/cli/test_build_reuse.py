@@ -59,6 +59,11 @@ Tickets.lemmas = [one_counter]
 '''
 
 
+def purpose_of(search):
+    """`prove` tests new lemmas in a short search of their own, before any solver query."""
+    return "tested lemmas" if [prop.name for prop in search.selected] == ["one_counter"] else "searched"
+
+
 @pytest.fixture
 def counted(monkeypatch):
     """A function that counts compilations per method and searches per model instance, across all processes."""
@@ -79,7 +84,7 @@ def counted(monkeypatch):
         "commit_pass",
         lambda it: (repr(it.model), it.model._resolver.is_concrete, it.call_stack[0].__qualname__),
     )
-    noted(Exploration, "run", lambda it: (repr(it.model), "searched"))
+    noted(Exploration, "run", lambda it: (repr(it.model), purpose_of(it)))
     yield lambda: Counter(tuple(json.loads(line)) for line in Path("calls").read_text().splitlines())
     os.close(log)
 
@@ -91,7 +96,7 @@ def counted(monkeypatch):
         ("check tickets.py:Tickets", 1),
         ("check tickets.py:Tickets --audit --show-layout --z3-time 20s", 1),
         ("diff tickets.py:Tickets tickets.py:Generous", 2),
-        # A proof of invariants for any number of customers needs no search. The liveness property gets one.
+        # A proof of invariants for any number of customers needs no search for them. Liveness gets one.
         ("prove tickets.py:Tickets --only one_each", 0),
         ("prove tickets.py:Tickets", 1),
         ("prove tickets.py:Generous", 1),
@@ -110,3 +115,4 @@ def test_model_is_compiled_and_searched_at_most_once(command, searches, counted,
     allowed = {call: 2 if is_cached_proof and call[1] is False else 1 for call in calls}
     assert {call: count for call, count in calls.items() if count > allowed[call]} == {}
     assert sum(call[-1] == "searched" for call in calls) == searches
+    assert sum(call[-1] == "tested lemmas" for call in calls) == (1 if command.startswith("prove") else 0)
