@@ -20,7 +20,7 @@ FAILURE_DESCRIPTIONS = {
     "none": "a use of None",
     "capacity": "an exceeded capacity",
     "division": "a division by zero",
-    "empty": "min() or max() of an empty collection",
+    "empty": "min(), max() or next() of an empty collection",
     "unassigned": "a variable left unassigned",
     "overflow": "an integer overflow",
 }

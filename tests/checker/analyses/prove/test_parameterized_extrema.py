@@ -279,3 +279,34 @@ class NewestReport(Model):
 @pytest.mark.slow
 def test_an_extremum_may_range_over_message_types_with_different_fields():
     assert proved(NewestReport) == {"newest_was_reported"}
+
+
+class Nesting(Model):
+    nodes = Param(3, minimum=1)
+    N = Node(nodes)
+    level = Map(N, Int(0, 1), init=0)
+
+    @action(n=N)
+    def rise(self, n):
+        self.level[n] = 1
+
+    def by_rows(self):
+        return [b for i in range(self.nodes) for b in (0, 1) if b == 1 or i // 4 >= 4]
+
+    def by_columns(self):
+        return [b for b in (0, 1) for i in range(self.nodes) if b == 1 or i // 4 >= 4]
+
+    @invariant
+    def same_nesting_agrees(self):
+        return self.by_rows()[0] == self.by_rows()[0]
+
+    @invariant
+    def other_nesting_agrees(self):
+        return self.by_rows()[0] == self.by_columns()[0]
+
+
+@pytest.mark.slow
+def test_lists_share_their_first_element_only_if_their_loops_nest_alike():
+    """Version 1.2.0 proved both. The second is false from 17 nodes, which validation does not sample."""
+    assert Nesting(nodes=17).by_rows()[0] != Nesting(nodes=17).by_columns()[0]
+    assert proved(Nesting()) == {"same_nesting_agrees"}

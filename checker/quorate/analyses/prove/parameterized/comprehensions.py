@@ -68,6 +68,8 @@ class ComprehensionEvaluator(ExpressionEvaluator):
 
     def __init__(self, theory: ModelTheory, system: ir.System, states: Sequence[list[Value]]) -> None:
         super().__init__(theory, system, states)
+        self._places: dict[int, str] = {}
+        """The element shape that each running loop is at, by the identity of its domain."""
         self._orders: dict[int, IterationOrder] = {}
         """The order of each loop domain when it was last evaluated, by the domain's `id`."""
 
@@ -77,7 +79,8 @@ class ComprehensionEvaluator(ExpressionEvaluator):
             yield [], True, 1
             return
         loop, outer = loops[0], dict(self.locals)
-        for variables, guard, item, copies in self._domain_shapes(loop.domain):
+        for number, (variables, guard, item, copies) in enumerate(self._domain_shapes(loop.domain)):
+            self._places[id(loop.domain)] = f"shape {number} with {len(variables)} variables"
             self.locals = {**outer, loop.slot: item}
             self.loop_depth += 1
             depth = len(self.path)
@@ -267,7 +270,10 @@ class ComprehensionEvaluator(ExpressionEvaluator):
         shapes = []
         orders = []
         for variables, guard, copies in self.iterations(loops):
-            orders += [self._orders[id(loop.domain)] for loop in loops]
+            for depth, loop in enumerate(loops):
+                # Lists with the same shapes have different orders if their loops are nested differently.
+                order = self._orders[id(loop.domain)]
+                orders.append(replace(order, name=f"loop {depth} at {self._places[id(loop.domain)]} of ({order.name})"))
             shapes.append((variables, guard, self.storable(element), copies))
         return UnorderedList(tuple(shapes), nested_order(orders, shapes))
 

@@ -45,8 +45,8 @@ SEQUENCE_EXTREMUM = Refusal(
     "max(self.N, key=lambda n: (self.term[n], len(self.log[n])))",
 )
 DEPENDENT_ITERATIONS = Refusal(
-    "loop in which one iteration reads a local that another one assigns",
-    "compute the local before the loop, with sum(), max() or a comprehension",
+    "loop that carries a local from one iteration to the next",
+    "compute the local apart from the loop, with sum(), max() or a comprehension",
     "max(self.N, key=lambda n: self.term[n])",
 )
 EARLY_EXIT = Refusal(
