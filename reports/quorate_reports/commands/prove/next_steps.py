@@ -73,7 +73,8 @@ def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out:
         page.line(
             f"The lemma may concern the order of the messages in {printable(missing.queue)}, which inference does not "
             f"try. `combinations(m.{printable(missing.queue)}.of(TYPE), 2)`, from itertools, yields the pairs of one "
-            "message type in order. To relate two types, merge them into one. Such a lemma is proved at one size only."
+            "message type in order. Such a lemma is proved at one size only. For any size, store the queues in a "
+            "`Map(Receiver, Seq(...))` instead, with `append` and `pop(0)`, and index them in the lemma."
         )
     if has_timed_out and missing.candidate is not None:
         page.blank()

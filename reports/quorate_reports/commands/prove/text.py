@@ -292,9 +292,10 @@ def _inference_hint(failure: OnlyInstanceProved | LemmasTimedOut | LemmasUnconfi
     """Suggest a next step after lemma inference has failed."""
     if isinstance(failure, OnlyInstanceProved):
         return (
-            "No sampled size has a counterexample to induction. Check a larger one, or restate the invariants for z3."
+            "No sampled size has a counterexample to induction. A lemma may hold only at these sizes: check a larger "
+            "one, or add a lemma that holds at every size."
         )
-    return "Raise `--max-time` to search for more lemmas."
+    return "Raise `--max-time` to search for more lemmas, or add the main lemma of your argument to `lemmas`."
 
 
 def write_proof_body(page: TextPage, result: ProofResult) -> None:

@@ -77,7 +77,7 @@ def expected(name, start=0):
 
 
 def test_every_refusal_has_a_case():
-    assert REFUSED.keys() == CATALOG.keys() - {"COUNT_OF_MESSAGES", "NO_DUPLICATES"}
+    assert REFUSED.keys() == CATALOG.keys() - {"COUNT_OF_MESSAGES", "NO_DUPLICATES", "SUM_OVER_BAG"}
 
 
 @pytest.mark.parametrize("name", REFUSED)
@@ -91,9 +91,10 @@ def test_a_construct_is_reported_at_its_line(name, tmp_path):
         ("len({self.term[n] for n in self.up}) == len(self.up)", [refusals.NO_DUPLICATES]),
         ("len(set(terms)) == len(terms)", [refusals.NO_DUPLICATES]),
         ("len([n for n in self.N if self.term[n]]) == len(self.up)", []),
+        ("sum(m.term for m in self.network.of(self.Vote)) <= self.highest", [refusals.SUM_OVER_BAG]),
     ],
 )
-def test_a_test_for_duplicates_has_a_weak_encoding(condition, weak, tmp_path):
+def test_a_weak_encoding_is_recorded(condition, weak, tmp_path):
     model = model_with(f"terms = [self.term[n] for n in self.up]\nself.highest = int({condition})", tmp_path)
     solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
     solver.transition(0)

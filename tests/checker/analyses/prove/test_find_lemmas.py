@@ -6,6 +6,7 @@ import pytest
 
 import quorate
 from quorate import (
+    Assume,
     Bool,
     Bound,
     Int,
@@ -28,7 +29,9 @@ from quorate import (
     within,
 )
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
+from quorate.analyses.prove.lemmas.quorum_atoms import quorum_thresholds
 from quorate.analyses.prove.lemmas.quorum_tests import quorum_templates
+from quorate.analyses.prove.lemmas.samples import larger_instances
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.analyses.prove.lemmas.type_atoms import AtomGenerator
 from quorate.analyses.prove.lemmas.vocabulary import LEMMA_IMPORTS, collect_atoms, load_properties
@@ -286,3 +289,16 @@ class Petition(Token):
 def test_a_quorum_test_is_found_under_an_enum_that_the_state_lacks():
     """Lemmas have no name for such an enum, and looking it up was an internal error."""
     assert [template.text for template in quorum_templates(ModelBuild(Petition()), [])] == ["2 * len(m.had) > m.nodes"]
+
+
+class Overlapping(Token):
+    r = Param(2)
+    w = Param(2)
+    overlap = Assume(r + w, greater_than=Token.nodes)
+
+
+def test_a_quorum_size_may_be_a_parameter_that_must_grow_with_the_nodes():
+    thresholds = quorum_thresholds(BoundVariables(Overlapping(), 1), ["len(m.had) >= m.w"])
+    assert list(thresholds.values()) == [["{} >= m.w"]]
+    models = [build.model for build in larger_instances(ModelBuild(Overlapping()), (), ["nodes"])]
+    assert (5, 3, 3) in [(model.nodes, model.r, model.w) for model in models]

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables, derived_integers
 from quorate.analyses.prove.lemmas.integer_sorts import is_same_sort, parameters_in
 from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, negate, rename_variables
+from quorate.analyses.prove.parameterized.parametric_model import protocol_settings
 from quorate.language.types import IntType, NodeType, SetType, Type
 
 CONSTANT_PART = r"(?:m\.\w+|len(?=\(m\.[A-Z]\w*\))|[\d +*/()-])"
@@ -22,12 +23,17 @@ def quorum_thresholds(bound: BoundVariables, sources: Iterable[str]) -> dict[Typ
     for kind in (kind for kind in bound.by_type() if isinstance(kind, NodeType)):
         size = parameters_in(bound.resolver.node_count(kind))
         tests = [f"{{}} >= m.{name}" for name, parameters in computed.items() if parameters & size]
+        variables = bound.model._meta.variables
+        sets = [
+            name for name, declared in variables.items() if isinstance(declared, SetType) and declared.element == kind
+        ]
+        # A quorum size may be a parameter of its own, as in `len(m.acks) >= m.w`.
+        set_sizes = tuple(f"len(m.{name}) >= m.{size}" for name in sets for size in protocol_settings(bound.model))
         for text in sources:
             if match := QUORUM_TEST.fullmatch(text):
                 named = {part for name in re.findall(r"m\.(\w+)", match[3]) for part in computed.get(name, [name])}
-                if (named & size or f" in {bound.domains[kind]} " in text) and not named & {
-                    *bound.model._meta.variables
-                }:
+                counts_nodes = named & size or f" in {bound.domains[kind]} " in text or text.startswith(set_sizes)
+                if counts_nodes and named.isdisjoint(variables):
                     tests.append(f"{match[1] or ''}{{}} {match[2]} {match[3]}")
         # A test for all nodes is not a quorum test.
         thresholds[kind] = dict.fromkeys(test for test in tests if test not in {f"{{}} >= m.{name}" for name in size})

@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.work_budget import STATE_RATE, WorkBudget
+from quorate.analyses.prove.parameterized.parametric_model import protocol_settings
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop
@@ -131,7 +132,16 @@ def larger_instances(build: ModelBuild, fixed: Collection[str], voting: Collecti
     if len(changes) > 1:
         changes = [*changes[: MAX_SIZES - 1], grown]
     changes += [{name: 5} for name in voting if name in grown and grown[name] < 5]
-    yield from filter(None, (try_resize(build, change) for change in changes))
+    instances = (try_resize(build, _with_quorum_sizes(build, change, fixed)) for change in changes)
+    yield from dict.fromkeys(filter(None, instances))
+
+
+def _with_quorum_sizes(build: ModelBuild, change: Mapping[str, int], fixed: Collection[str]) -> Mapping[str, int]:
+    """If an assumption such as `r + w > n` rules out a change, raise the protocol's settings with it."""
+    if satisfies_assumptions(build.model, change):
+        return change
+    values = _size_parameters(build)
+    return {**{name: values[name] + 1 for name in protocol_settings(build.model) if name not in fixed}, **change}
 
 
 def _size_parameters(build: ModelBuild) -> dict[str, Any]:

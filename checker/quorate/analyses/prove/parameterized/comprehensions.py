@@ -283,6 +283,8 @@ class ComprehensionEvaluator(ExpressionEvaluator):
         for variables, guard, copies in self.iterations(node.loops):
             element = self.evaluate(node.element)
             if not is_count_like(element):
+                if not isinstance(copies, int):
+                    self.theory.on_weak_encoding(refusals.SUM_OVER_BAG)
                 numbers.append(encode_sum(self.theory, variables, guard, count_to_term(self.theory, element) * copies))
                 continue
             groups += to_count(element).summed_over(variables, guard, copies)

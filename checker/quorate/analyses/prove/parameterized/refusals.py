@@ -36,7 +36,7 @@ STORED_LIST = Refusal(
 )
 ORDER_IN_PAIR = Refusal(
     "use of combinations() that depends on the order of symmetric nodes, records or messages",
-    "the order in a FIFO network can be proved at one size only; in other cases, test both orders",
+    "store the queues of a FIFO network in a Map of Seq instead; in other cases, test both orders",
     "all(self.term[a] <= self.term[b] for a, b in permutations(self.up, 2))",
 )
 SEQUENCE_EXTREMUM = Refusal(
@@ -88,4 +88,9 @@ NO_DUPLICATES = Refusal(
     "count against a count of another type, which z3 cannot relate",
     "to say that values are distinct, compare each pair",
     "all(self.term[a] != self.term[b] for a, b in combinations(self.up, 2))",
+)
+SUM_OVER_BAG = Refusal(
+    "sum over a bag or its messages, whose changes z3 cannot follow",
+    "keep the amounts in a Map, and add up its values",
+    "sum(self.term.values()) <= self.highest",
 )
