@@ -61,7 +61,11 @@ def resolve_unicode_path(path: Path) -> Path:
 
 def read_input_text(path: Path, limit: int = MAX_INPUT_BYTES) -> str:
     """Decode a file as UTF-8, UTF-16 or UTF-32 and normalize its newlines. Raise UsageError on failure."""
-    content = read_input_bytes(path, limit)
+    return decode_text(read_input_bytes(path, limit), path)
+
+
+def decode_text(content: bytes, path: Path) -> str:
+    """Decode the content of a file as `read_input_text` does."""
     encoding = _detect_encoding(content)
     try:
         text = content.decode(encoding)

@@ -88,22 +88,20 @@ def test_models_of_every_origin_behave_the_same_in_a_child_process(tmp_path, mon
     for command in ("init -q", "add .", "-c user.name=a -c user.email=a@example.org commit -qm first"):
         subprocess.run(["git", *command.split()], check=True)
     (package / "limits.py").write_text("LIMIT = 3 # edited")
-    with open_model("HEAD:counters/counter.py") as old:
-        classes = {
-            "revision": old,
-            "package": find_model("counters/counter.py"),
-            "function": local_model(),
-            "notebook": exec_source(COUNTER.format(imports="", limit=4), "<cell 1>", {"__name__": "__main__"})[
-                "Counter"
-            ],
-            "faults": with_faults(find_model("two-phase-commit"), crash=1),
-            "processes": find_model("dijkstra"),
-            "transactions": find_model("idempotency-key"),
-        }
-        models = {name: cls() for name, cls in classes.items()}
-        expected = {name: behaviour(model) for name, model in models.items()}
-        assert expected["revision"] != expected["package"]
-        received = in_child(lambda: {name: behaviour(model) for name, model in models.items()})
+    old = open_model("HEAD:counters/counter.py")
+    classes = {
+        "revision": old,
+        "package": find_model("counters/counter.py"),
+        "function": local_model(),
+        "notebook": exec_source(COUNTER.format(imports="", limit=4), "<cell 1>", {"__name__": "__main__"})["Counter"],
+        "faults": with_faults(find_model("two-phase-commit"), crash=1),
+        "processes": find_model("dijkstra"),
+        "transactions": find_model("idempotency-key"),
+    }
+    models = {name: cls() for name, cls in classes.items()}
+    expected = {name: behaviour(model) for name, model in models.items()}
+    assert expected["revision"] != expected["package"]
+    received = in_child(lambda: {name: behaviour(model) for name, model in models.items()})
     assert received == expected
 
 

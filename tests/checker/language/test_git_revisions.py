@@ -33,11 +33,11 @@ def edited(tmp_path, monkeypatch):
     "path", ["counter.py", "alias.py", "current/counter.py", "../link/counter.py", "{}/link/counter.py"]
 )
 def test_links_lead_to_the_committed_file(edited, path):
-    with open_model(f"HEAD:{path.format(edited)}") as model:
-        assert model().variables["n"].hi == 1
+    model = open_model(f"HEAD:{path.format(edited)}")
+    assert model().variables["n"].hi == 1
 
 
 def test_a_file_outside_the_repository_is_refused(edited):
     (edited / "outside.py").write_text(MODEL.format(2))
-    with pytest.raises(LoadError, match="does not exist in git"), open_model(f"HEAD:{edited}/outside.py"):
-        pass
+    with pytest.raises(LoadError, match="does not exist in git"):
+        open_model(f"HEAD:{edited}/outside.py")

@@ -5,21 +5,18 @@ It informs a reviewer. Only the baseline in the working tree affects the exit co
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
-from quorate.analyses.suite.baseline import Baseline, CheckRecord, parse_baseline, read_baseline
+from quorate.analyses.suite.baseline import CheckRecord, read_baseline
 from quorate.analyses.suite.claim_comparison import claims_record, find_lost_claims, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
 from quorate.data.optional_step import OptionalStep
-from quorate.host import git
-from quorate.host.input import read_input_text
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
 
@@ -38,14 +35,19 @@ class BaseComparison:
     notes: tuple[str, ...] = ()
 
 
-def compare_with_base(revision: str, suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]) -> BaseComparison:
+def compare_with_base(
+    previous: PreviousVersions, suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]
+) -> BaseComparison:
+    revision = str(previous.base)
     changed: list[CheckOutcome] = []
     lost: list[LostClaim] = []
     gained: list[str] = []
     notes: list[str] = []
     for suite in suites:
         with OptionalStep(f"not compared with {revision}", notes.append):
-            records = _read_baseline(suite, revision).records
+            if suite.protocol is not None:
+                raise UsageError(f"the shipped suite {suite.protocol} has no baseline")
+            records = previous.base_baseline(suite.lock).records
             if any(record.claims is None for record in records.values()):
                 notes.append(f"the baseline of {revision} is too old to compare claims")
             lost += () if suite.unloadable else removed_checks(suite, records).values()
@@ -71,21 +73,6 @@ def _changed_behavior(outcomes: Sequence[CheckOutcome], records: Mapping[str, Ch
         recorded = records.get(outcome.check.name, CheckRecord()).counts
         if recorded is not None and (compared := with_differences(outcome, recorded)).differences:
             yield compared
-
-
-def _read_baseline(suite: Suite, revision: str) -> Baseline:
-    if suite.protocol is not None:
-        raise UsageError(f"the shipped suite {suite.protocol} has no baseline")
-    commit = git.find_commit(suite.path.parent, revision)
-    if commit is None:
-        raise UsageError("that revision is missing from the git history; check its name, or fetch it")
-    content = git.read_committed_file(suite.lock, commit)
-    if content is None:
-        raise UsageError(f"it has no {suite.lock.name} in the folder {suite.lock.resolve().parent.name}")
-    with tempfile.TemporaryDirectory() as folder:
-        copy = Path(folder, suite.lock.name)
-        copy.write_bytes(content)
-        return parse_baseline(read_input_text(copy), suite.lock)
 
 
 def _compare_claims(check: str, old: CheckRecord, new: CheckRecord) -> tuple[Sequence[LostClaim], list[str]]:

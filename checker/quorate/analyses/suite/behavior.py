@@ -123,10 +123,10 @@ def _with_executions(
 ) -> BehaviorChange:
     """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
     check = change.checks[0].check
-    revision = previous.commit(check.origin.suite)
+    revision = previous.revision(check.origin.suite).commit
     command = _diff_command(check, revision)
     is_partial, states = _size(change.checks[0])
-    if command is None or is_partial:
+    if is_partial or not previous.is_users_model(check):
         return change
     change = replace(change, command=command)
     if states > MAX_COMPARED_STATES:

@@ -2,53 +2,88 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack
+from contextlib import suppress
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 
-from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SuiteCheck, model_file
+from quorate.analyses.suite.baseline import Baseline, parse_baseline
+from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SuiteCheck
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
-from quorate.data.errors import UsageError
+from quorate.data.errors import QuorateError, UsageError
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.divergence.compare import OldVersion, with_divergence
 from quorate.host import git
-from quorate.language.loading.finder import split_spec
-from quorate.language.loading.git_revisions import open_model
+from quorate.host.input import decode_text
+from quorate.host.revision import GitRevision
+from quorate.language.loading.finder import find_model, resolve_model_file, split_spec
+from quorate.language.loading.git_revisions import is_project_model, load_old_model
+from quorate.language.loading.snapshot import SourceSnapshot
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules
 
 
-class PreviousVersions(ExitStack):
-    """A loader of old models. Their files exist until the end of its `with` block."""
+class PreviousVersions:
+    """A reader of old models and baselines. `current` has the files of the working version."""
 
-    def __init__(self, base: str | None) -> None:
-        super().__init__()
+    def __init__(self, base: str | None, current: SourceSnapshot) -> None:
         self.base = base
-        self._classes: dict[tuple[str, str], type[Model]] = {}
+        self.current = current
+        self.revision = cache(self._find_revision)
+        self.base_baseline = cache(self._read_base_baseline)
+        self._revisions: dict[tuple[Path, str], GitRevision] = {}
+        self._classes: dict[tuple[GitRevision, str, str], type[Model]] = {}
 
-    def commit(self, suite: Path) -> str:
-        """Return the commit with the previous version of a suite. Raises UsageError if there is none."""
-        if self.base is not None and (commit := git.find_commit(suite.parent, self.base)):
-            return commit
-        commit = git.last_changed_revision(Suite(suite, ()).lock)
-        if commit is None:
+    def _named(self, name: str, folder: Path) -> GitRevision:
+        revision = GitRevision.named(name, folder)
+        return self._revisions.setdefault((revision.root, revision.commit), revision)
+
+    def _find_revision(self, suite: Path) -> GitRevision:
+        """Return the commit with the previous version of a suite. Raises QuorateError if there is none."""
+        folder = suite.parent
+        if self.base is not None and git.find_commit(folder, self.base):
+            return self._named(self.base, folder)
+        head = self._named("HEAD", folder) if git.find_commit(folder, "HEAD") else None
+        lock = None if head is None else head.former_path(Suite(suite, ()).lock)
+        if head is None or lock is None:
             raise UsageError("git does not track the suite's lock file")
-        if git.is_cut_off(suite.parent, commit) and git.matches_working_tree(suite.parent, commit):
+        revision = self._named(git.last_change(head.root, lock.relative_to(head.root).as_posix()) or "HEAD", folder)
+        files = (path for path in (*self.current.sources, *self.current.data) if revision.locate(path))
+        if git.is_cut_off(folder, revision.commit) and all(map(revision.is_unchanged, files)):
             raise UsageError("the history is missing from this shallow clone; fetch a revision and pass it as --base")
-        return commit
+        return revision
+
+    def _read_base_baseline(self, lock: Path) -> Baseline:
+        """Return a baseline as it is in the revision `base`. Raises QuorateError."""
+        assert self.base is not None
+        revision = self._named(self.base, lock.parent)
+        former = revision.former_path(lock)
+        if former is None:
+            raise UsageError(f"it has no {lock.name} in the folder {lock.resolve().parent.name}")
+        return parse_baseline(decode_text(revision.read(former), lock), lock)
 
     def of(self, check: SuiteCheck) -> OldVersion:
-        commit = self.commit(check.origin.suite)
-        return OldVersion(f"commit {commit}", "before this edit", partial(self._load, check, commit))
+        revision = self.revision(check.origin.suite)
+        return OldVersion(f"commit {revision.commit}", "before this edit", partial(self._load, check, revision))
+
+    def is_users_model(self, check: SuiteCheck) -> bool:
+        """Return True if a check's model is a file, or a module whose source is in the suite's repository."""
+        if not check.origin.has_baseline:
+            return False
+        if resolve_model_file(split_spec(check.spec)[0]) is not None:
+            return True
+        with suppress(QuorateError):
+            return is_project_model(self.revision(check.origin.suite), find_model(check.spec))
+        return False
 
     def point_at_edit(self, outcome: CheckOutcome) -> CheckOutcome:
         """Compare an outcome's departures and unexpected counterexample with the previous version of its model."""
         check, trace = outcome.check, outcome.counterexample
-        if not isinstance(check, PropertyCheck | ScenarioCheck) or not is_users_model(check):
+        has_finding = outcome.departures or outcome.is_unexpected_violation
+        if not has_finding or not isinstance(check, PropertyCheck | ScenarioCheck) or not self.is_users_model(check):
             return outcome
         departures = []
         for departure in outcome.departures:
@@ -68,15 +103,9 @@ class PreviousVersions(ExitStack):
             return with_divergence(trace, check.load_instance(), self.of(check))
         return replace(trace, divergence=VersionDivergence("unknown", f"{errors[0]}."))
 
-    def _load(self, check: SuiteCheck, commit: str) -> Model:
-        spec = f"{commit}:{check.spec}"
-        key = spec, str(check.faults)
+    def _load(self, check: SuiteCheck, revision: GitRevision) -> Model:
+        key = revision, check.spec, str(check.faults)
         if key not in self._classes:
-            opened = open_model(spec, check.faults, repository=model_file(check.spec).parent)
-            self._classes[key] = self.enter_context(opened)
+            self._classes[key] = load_old_model(revision, check.spec, check.faults)
         _, points = check.expand_parameters(self._classes[key])
         return without_rules(self._classes[key], check.waived)(**points[0])
-
-
-def is_users_model(check: SuiteCheck) -> bool:
-    return check.origin.has_baseline and split_spec(check.spec)[0].endswith(".py")

@@ -26,12 +26,16 @@ from quorate.analyses.suite.runner import CheckResources, run_check
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
-from quorate.data.errors import Exit, NothingCheckedError
+from quorate.data.errors import Exit, LoadError, NothingCheckedError, join_names
 from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
+from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
+from quorate.language.loading.snapshot import SourceSnapshot
+
+MAX_LOADS = 3
 
 
 class SuiteObserver:
@@ -91,11 +95,14 @@ def run_suite(
     start = time.perf_counter()
     observer = SuiteObserver() if observer is None else observer
     patterns = [only] if isinstance(only, str) else only
-    suites = load_suites([path] if isinstance(path, str | Path) else path)
+    suites, snapshot = _load_one_version([path] if isinstance(path, str | Path) else path)
+    previous = PreviousVersions(base, snapshot)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
     baselines = SuiteBaselines(suites, checks, is_update=update)
-    previous = PreviousVersions(base)
-    with previous, DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted:
+    with (
+        snapshot.copy().in_use(),
+        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted,
+    ):
 
         def stopped() -> bool:
             # Every long step polls this.
@@ -103,7 +110,7 @@ def run_suite(
             return is_interrupted()
 
         cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
-        check_run = _SelectedRun(baselines, previous, cache, stopped, observer, fail_fast)
+        check_run = _SelectedRun(baselines, previous, cache, snapshot, stopped, observer, fail_fast)
         workers = workers or default_workers()
         outcomes = check_run.run(checks, workers)
         adviser = BoundAdviser(workers, stopped, observer.on_hunt)
@@ -121,14 +128,31 @@ def run_suite(
         )
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
-            result = replace(result, base=compare_with_base(base, suites, outcomes))
+            result = replace(result, base=compare_with_base(previous, suites, outcomes))
         # Next to a counterexample or a departure, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed
             result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
         if not patterns:
             result = _with_vacuous_invariants(result, stopped)
+    if change := _describe_changed_files(snapshot):
+        result = replace(result, notes=(*result.notes, f"{change}; this result is for the version at its start"))
     return replace(result, seconds=time.perf_counter() - start)
+
+
+def _load_one_version(paths: Sequence[str | Path]) -> tuple[tuple[Suite, ...], SourceSnapshot]:
+    """Load suites and their models. A checkout that is under way could mix two versions, so try again after one."""
+    for _ in range(MAX_LOADS):
+        with SourceSnapshot().in_use() as snapshot:
+            suites = load_suites(paths)
+        if (change := _describe_changed_files(snapshot)) is None:
+            return suites, snapshot
+    raise LoadError(f"{change}, each time that the models were loaded", hint="run the command again")
+
+
+def _describe_changed_files(snapshot: SourceSnapshot) -> str | None:
+    names = [path.name for path in snapshot.changed_files()]
+    return f"{join_names(names)} changed during the run" if names else None
 
 
 def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
@@ -144,13 +168,13 @@ def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
 def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     """Run one check of a loaded suite and compare it with the baseline, for a test runner with its own scheduler."""
     baselines = SuiteBaselines([suite])
-    with DeferredInterrupt() as interrupted:
+    with SourceSnapshot().in_use() as snapshot, DeferredInterrupt() as interrupted:
         outcome = run_check(check, CheckResources(interrupted=interrupted))
     if interrupted():
         # The search absorbed the Ctrl-C, so pass it on.
         raise KeyboardInterrupt
-    with PreviousVersions(None) as previous:
-        return previous.point_at_edit(baselines.compare(outcome))
+    with snapshot.copy().in_use():
+        return PreviousVersions(None, snapshot).point_at_edit(baselines.compare(outcome))
 
 
 def find_removed_checks(suite: Suite) -> list[LostClaim]:
@@ -183,6 +207,7 @@ class _SelectedRun:
     baselines: SuiteBaselines
     previous: PreviousVersions
     cache: OutcomeCache
+    snapshot: SourceSnapshot
     interrupted: Callable[[], bool]
     observer: SuiteObserver
     fail_fast: bool
@@ -208,6 +233,9 @@ class _SelectedRun:
     def _finish(self, outcome: CheckOutcome) -> CheckOutcome:
         if self.is_stopping:
             return skipped_outcome(outcome.check, "skipped after the first failure")
+        if outcome.error is not None and (change := _describe_changed_files(self.snapshot)):
+            # The snapshot cannot stand in for a deleted module or an edited data file.
+            outcome = CheckOutcome(outcome.check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(change,))
         if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
             outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
         outcome = self.previous.point_at_edit(self.baselines.compare(outcome))

@@ -33,9 +33,7 @@ def compare_models(options: DiffOptions, page: TextPage, errors: TextPage, inter
     mapping = find_function(options.mapping) if options.mapping else None
     with ExitStack() as stack:
         specs = (options.old, options.new)
-        old, new = instantiate_models(
-            [stack.enter_context(open_model(spec, options.faults)) for spec in specs], options
-        )
+        old, new = instantiate_models([open_model(spec, options.faults) for spec in specs], options)
         builds = [stack.enter_context(ModelBuild(model)) for model in (old, new)]
         for build in builds:
             announce_interpreted_code(errors, build)

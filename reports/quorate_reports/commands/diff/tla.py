@@ -26,20 +26,20 @@ def compare_specification(
     """Compare a model with a TLA+ specification. Return exit code 0 if they behave the same, otherwise 10."""
     limits = options.limits
     mapping = find_function(options.mapping) if options.mapping else None
-    with open_model(options.new, options.faults) as model_class:
-        (model,) = instantiate_models([model_class], options)
+    model_class = open_model(options.new, options.faults)
+    (model,) = instantiate_models([model_class], options)
 
-        def explore_spec(model_states: int) -> SpecificationGraph:
-            return dump_state_graph(
-                Path(options.old),
-                configuration=options.configuration,
-                jar=options.tlc,
-                max_time=limits["max_time"],
-                model_states=model_states,
-                interrupted=interrupted,
-            )
+    def explore_spec(model_states: int) -> SpecificationGraph:
+        return dump_state_graph(
+            Path(options.old),
+            configuration=options.configuration,
+            jar=options.tlc,
+            max_time=limits["max_time"],
+            model_states=model_states,
+            interrupted=interrupted,
+        )
 
-        diff, matching = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)
+    diff, matching = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)
     code = Exit.HOLDS if diff.same and diff.refines else Exit.VACUOUS
     report = DiffReportWriter(options, page, errors)
     if options.is_json:

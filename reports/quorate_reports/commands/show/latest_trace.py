@@ -31,20 +31,20 @@ def find_latest_trace_of(spec: str, errors: TextPage) -> Path:
     copy: one whose variables `spec` mostly shares. Raises UsageError if there is no such trace either.
     """
     related = None
-    with open_model(spec) as model:
-        for path in _saved_traces():
-            try:
-                trace = read_trace(path)
-            except UsageError:
-                # A damaged trace matters only if it may belong to this model.
-                if path.is_relative_to(default_out_folder(spec)):
-                    raise
-                continue
-            if _was_saved_for(trace, spec, model.__name__):
-                return path
-            variables = trace.steps[0].state
-            if related is None and 2 * sum(model._meta.lookup(name) is not None for name in variables) > len(variables):
-                related = path
+    model = open_model(spec)
+    for path in _saved_traces():
+        try:
+            trace = read_trace(path)
+        except UsageError:
+            # A damaged trace matters only if it may belong to this model.
+            if path.is_relative_to(default_out_folder(spec)):
+                raise
+            continue
+        if _was_saved_for(trace, spec, model.__name__):
+            return path
+        variables = trace.steps[0].state
+        if related is None and 2 * sum(model._meta.lookup(name) is not None for name in variables) > len(variables):
+            related = path
     message = f"no counterexample has been saved for {spec}"
     if related is None:
         command = shell.join_command(["quorate", "check", spec])

@@ -150,15 +150,15 @@ def _export_state_graph(trace: Trace, spec: str | None, faults: FaultBudgets | N
     from quorate.analyses.show.state_graph import failure_graph
     from quorate_reports.diagrams.state_graph.dot import trace_graph_to_dot
 
-    with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model:
-        dot = trace_graph_to_dot(trace, failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace))
+    model = open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
+    dot = trace_graph_to_dot(trace, failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace))
     return dot.encode(errors="backslashreplace")
 
 
 def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | None) -> bytes:
     """Return SQL that reproduces the trace in a real database. Raises UsageError if the model has no database."""
-    with open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL")) as model_class:
-        script: str = load_hook(EXPORT_SQL)(trace, model_class(**dict(trace.parameters)), failure_label(trace))
+    model_class = open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
+    script: str = load_hook(EXPORT_SQL)(trace, model_class(**dict(trace.parameters)), failure_label(trace))
     return script.encode(errors="backslashreplace")
 
 
@@ -213,8 +213,8 @@ def _explain_step(options: ShowOptions, page: TextPage, errors: TextPage, trace:
     example = replace(options, subject="MODEL") if options.subject is None else replace(options, model="MODEL")
     model_name, faults = resolve_trace_model(trace, spec, options.faults, hint=shell_command("show", example))
     fmt = resolve_format(options, ("text", "json"))
-    with open_model(model_name, faults) as model:
-        attempts = attempt_step(model_for_trace(model(**dict(trace.parameters)), trace), trace, options.why, options.at)
+    model = open_model(model_name, faults)
+    attempts = attempt_step(model_for_trace(model(**dict(trace.parameters)), trace), trace, options.why, options.at)
     text = page if options.out is None else TextPage.in_memory(page.width)
     if fmt == "json":
         text.verbatim(json.dumps(attempts_to_data(attempts), indent=2, ensure_ascii=False))
