@@ -7,6 +7,8 @@ function of the same name that lacks it. This needs no textual diff, so it also 
 from __future__ import annotations
 
 import ast
+import copy
+import functools
 import linecache
 import re
 import sys
@@ -18,6 +20,8 @@ from typing import Any
 
 from quorate.data.divergence import EditedLine
 from quorate.data.errors import Span
+from quorate.execution.divergence.edited_constants import edited_constants
+from quorate.language.model import Model
 from quorate.language.source.locations import is_quorate_source, name_span
 from quorate.language.source.parse_cache import parse_file
 
@@ -48,7 +52,9 @@ class _RanStatement:
         return self.function.name, "." in self.qualified_name
 
 
-def find_edit(run_old: Callable[[], object], run_new: Callable[[], object], *, at_end: bool) -> SourceEdit:
+def find_edit(
+    run_old: Callable[[], object], run_new: Callable[[], object], models: tuple[Model, Model], *, at_end: bool
+) -> SourceEdit:
     """Compare the code that two calls run. `at_end` prefers the last edits, which are nearest to a false guard."""
     old, new = _ran_statements(run_old), _ran_statements(run_new)
     kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
@@ -61,6 +67,13 @@ def find_edit(run_old: Callable[[], object], run_new: Callable[[], object], *, a
     )
     functions = tuple(ran.function.name for ran, _ in (*removed, *added))
     spans = [Span(ran.path, number, 0, number, 0) for ran, number in added]
+    old_code, new_code = ([(ran.path, ran.node) for ran in side] for side in (old, new))
+    for before, after in edited_constants(models[0], old_code, models[1], new_code)[:MAX_LINES_PER_VERSION]:
+        for definition in (before, after):
+            number = definition.node.lineno
+            text = _line_text(definition.path, number)
+            lines += (EditedLine(Path(definition.path).name, number, text, definition is before),)
+        spans.append(after.span())
     # A deletion leaves no line to point at, only its function.
     spans += [name_span(ran.function, ran.path) for ran in new if ran.function.name in functions or not old]
     return SourceEdit(lines, next(iter(spans), None), functions)
@@ -86,6 +99,7 @@ def _edited_lines(
     for ran in own:
         namesakes = {(item.path, item.function) for item in other if item.name == ran.name}
         statements = {ast.unparse(node) for _, function in namesakes for node in _statements(function)}
+        statements |= {text for _, function in namesakes for text in _with_locals_of(ran.function, function)}
         source = ast.unparse(ran.node)
         # An override that stopped before its call of `super()` has not removed what it inherits.
         is_unreached = all(item.qualified_name != ran.qualified_name for item in other)
@@ -100,6 +114,27 @@ def _edited_lines(
         yield from ((ran, number) for number in telling or numbers)
 
 
+@functools.lru_cache(maxsize=64)
+def _with_locals_of(model: ast.FunctionDef, function: ast.FunctionDef) -> list[str]:
+    """Return the statements of `function`, with each local that `model` has renamed under its name there."""
+    wanted = _local_names(model)
+    own = _local_names(function)
+    gone = [name for name in own if name not in wanted]
+    names = dict(zip(gone, (name for name in wanted if name not in own), strict=False))
+    if not names:
+        return []
+    renamed = copy.deepcopy(function)
+    for node in ast.walk(renamed):
+        if isinstance(node, ast.Name):
+            node.id = names.get(node.id, node.id)
+    return list(map(ast.unparse, _statements(renamed)))
+
+
+def _local_names(function: ast.FunctionDef) -> list[str]:
+    stored = (node.id for node in ast.walk(function) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store))
+    return list(dict.fromkeys([*(argument.arg for argument in function.args.args), *stored]))
+
+
 def _extends(function: ast.FunctionDef) -> bool:
     return f"super().{function.name}(" in ast.unparse(function)
 
@@ -112,7 +147,7 @@ def _only_delegates(ran: _RanStatement) -> bool:
 
 def _ran_statements(run: Callable[[], object]) -> list[_RanStatement]:
     statements = []
-    for code, line in _ran_lines(run):
+    for code, line in ran_lines(run):
         function = parse_file(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
         if function is not None:
             nodes = [node for node in _statements(function) if line in _line_numbers(node)]
@@ -122,7 +157,7 @@ def _ran_statements(run: Callable[[], object]) -> list[_RanStatement]:
     return list(dict.fromkeys(statements))
 
 
-def _ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:
+def ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:
     """Call `run`, and return the lines outside of Quorate that it executes, in order."""
     lines: dict[tuple[CodeType, int], None] = {}
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -43,6 +43,16 @@ class VersionedStep:
     def successor(self) -> Transition | None:
         return next((step for step in self.transitions if step.state is not None), None)
 
+    def with_similar_message(self) -> VersionedStep:
+        """Return the step that receives the most similar message, in case an edit has changed a field's value."""
+        if self.action is None or self.action.message is None or self._choices:
+            return self
+        name, wanted = next(iter(self.arguments.items()))
+        choices = self.model._interpreter.choices(self.action, self.before)
+        messages = [value_to_data(next(iter(arguments.values()))) for arguments, _ in choices]
+        nearest = max(messages, key=lambda message: _equal_fields(message, wanted), default=wanted)
+        return replace(self, arguments={**self.arguments, name: nearest})
+
     def attempt(self) -> Attempt | None:
         """Explain the step's result, or return None if the model has no such step."""
         return attempt_step(self.model, self.action, *self._choices[0]) if self.action and self._choices else None
@@ -78,6 +88,10 @@ class VersionedStep:
         other = [value for name, value in self.arguments.items() if name not in data]
         pairs = [(data[name], self.arguments[name]) for name in data.keys() & self.arguments.keys()]
         return all(first == second for first, second in (*pairs, *zip(own, other, strict=False)))
+
+
+def _equal_fields(first: Any, second: Any) -> int:
+    return sum(value == second["value"].get(name) for name, value in first["value"].items())
 
 
 def arguments_to_data(arguments: Mapping[str, Any]) -> dict[str, Data]:
