@@ -20,7 +20,9 @@ runs:
   steps:
     - name: Install Quorate
       shell: bash
-      run: command -v quorate >/dev/null || python -m pip install --quiet "$GITHUB_ACTION_PATH"
+      run: >-
+        command -v quorate >/dev/null ||
+        python -m pip install --quiet --constraint "$GITHUB_ACTION_PATH/constraints.txt" "$GITHUB_ACTION_PATH"
     - name: Restore the cache
       id: cache
       uses: actions/cache/restore@v5
@@ -62,6 +64,10 @@ runs:
 
         # No check matches the empty pattern, so this only looks for the suite.
         has_no_suite() { [[ $(quorate test --only '' --out quorate-out/suite 2>&1) = *'no suite found'* ]]; }
+
+        # The repository may be checked out in a subfolder of the workspace.
+        if [[ -d $SUITE ]]; then project=$SUITE; else project=$(dirname -- "${SUITE:-.}"); fi
+        git() { command git -C "$project" "$@"; }
 
         # The event's base can be older than the commit into which GitHub merged the pull request.
         if [[ -n $MERGE && $(git rev-parse HEAD) = "$MERGE" ]]; then
@@ -106,7 +112,10 @@ runs:
         fi
         exit $code
     - name: Save the cache
-      if: ${{ !cancelled() }}
+      # Every branch can restore the default branch's entry. Entries of other branches would only evict it.
+      if: >-
+        ${{ !cancelled() && github.event_name != 'pull_request_target'
+        && github.ref == format('refs/heads/{0}', github.event.repository.default_branch) }}
       uses: actions/cache/save@v5
       with:
         path: ${{ runner.temp }}/quorate-cache

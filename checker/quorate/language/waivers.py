@@ -8,9 +8,11 @@ from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
 
-from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import function_tree
+from quorate.language.members import method_function
 from quorate.language.model import Model, derive_model, user_classes
+from quorate.language.processes.declarations import Process
+from quorate.language.properties.base import Property
 from quorate.language.transform.generated_functions import compile_function
 
 
@@ -39,7 +41,7 @@ def without_rules(model: type[Model], rules: Collection[str]) -> type[Model]:
 
 def _methods(owner: type) -> Iterator[tuple[str, FunctionType, ast.FunctionDef]]:
     for name, member in vars(owner).items():
-        function = member.body if isinstance(member, ActionDeclaration) else member
+        function = None if isinstance(member, Property) else method_function(member)
         if isinstance(function, FunctionType) and (tree := function_tree(function)) is not None:
             yield name, function, tree
 
@@ -53,7 +55,17 @@ def _replacements(owner: type, rules: Collection[str]) -> Iterator[tuple[str, An
             # It shares the original's `__class__` cell, so its own `super()` skips the original.
             replacement = compile_function(stripped, function, {})
             replacement.__defaults__ = function.__defaults__
-            yield name, replacement
+            yield name, _declared_like(owner, name, replacement)
+
+
+def _declared_like(owner: type, name: str, function: FunctionType) -> Any:
+    """Return a function as the kind of member that it replaces."""
+    member = vars(owner)[name]
+    if isinstance(member, staticmethod | classmethod | property):
+        return type(member)(function)
+    # A plain method may not replace the step of a process.
+    is_step = any(name in process.steps for process in vars(owner).values() if isinstance(process, Process))
+    return member.overridden_by(function) if is_step else function
 
 
 class _AssertionWaiver(ast.NodeTransformer):

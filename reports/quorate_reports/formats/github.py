@@ -27,6 +27,10 @@ if TYPE_CHECKING:
     from quorate.language.model import Model
     from quorate.language.properties.base import Property
 
+MAX_ANNOTATION_CHARS = 4096
+"""The runner cuts off a longer message, and with it the command that reproduces the failure."""
+MAX_TITLE_CHARS = 255
+
 
 def check_annotations(result: CheckResult, spans: Mapping[str, Span], reproduce: str) -> list[str]:
     """Return an error annotation for each property that does not hold, and for a failure that no property explains.
@@ -117,13 +121,24 @@ def error_annotations(error: QuorateError) -> list[str]:
 
 def annotation(level: str, message: str, *, title: str, span: Span | None = None) -> str:
     """Format an annotation as a one-line workflow command, with the file path relative to the repository root."""
-    fields = {"title": title}
+    fields = {"title": _shortened(title, MAX_TITLE_CHARS)}
+    message = _shortened(message, MAX_ANNOTATION_CHARS)
     if span is not None and Path(span.path).is_file():
         location = {"file": _repo_relative_path(span.path), "line": str(span.line), "col": str(span.column + 1)}
         fields = {**location, **fields}
     return (
         f"::{level} {','.join(f'{name}={_escape(value)}' for name, value in fields.items())}::{_escape_text(message)}"
     )
+
+
+def _shortened(text: str, limit: int) -> str:
+    """Omit the middle of a text whose escaped form exceeds `limit`."""
+    result = text
+    kept = limit
+    while len(_escape_text(result)) > limit:
+        kept = kept * 9 // 10
+        result = f"{text[: kept * 3 // 4]} … {text[-(kept // 4) :]}"
+    return result
 
 
 @contextlib.contextmanager
@@ -145,11 +160,14 @@ def pull_request_base() -> str | None:
 
 
 def _repo_relative_path(path: str) -> str:
-    """Return a path relative to `GITHUB_WORKSPACE`, or else to the git root, or else to the working directory."""
+    """Return a path relative to its git repository, or else to `GITHUB_WORKSPACE`, or else to the working directory."""
     absolute, cwd = Path(path).resolve(), Path.cwd()
     workspace = os.environ.get("GITHUB_WORKSPACE")
-    git_root = next((folder for folder in (cwd, *cwd.parents) if (folder / ".git").exists()), cwd)
-    root = Path(workspace).resolve() if workspace else git_root
+    # In a submodule or a linked worktree, `.git` is a file.
+    repositories = (folder for folder in absolute.parents if (folder / ".git").is_dir())
+    worktree = next((folder for folder in (cwd, *cwd.parents) if (folder / ".git").exists()), cwd)
+    root = Path(workspace).resolve() if workspace else worktree
+    root = next((folder for folder in repositories if folder.is_relative_to(root)), root)
     return (absolute.relative_to(root) if absolute.is_relative_to(root) else absolute).as_posix()
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 from pathlib import Path
 from xml.sax.saxutils import escape, quoteattr
 
@@ -32,7 +33,21 @@ def format_junit(report: SuiteReport) -> str:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')
         lines.append(f"      <failure message={_xml_attr(str(loss))}/>")
         lines.append("    </testcase>")
+    if comparison := "\n".join(_base_lines(report)):
+        lines.append(f"    <system-out>{escape(_xml_safe(comparison))}</system-out>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
+
+
+def _base_lines(report: SuiteReport) -> Iterator[str]:
+    """Yield the comparison with `--base`. It is no test case, because it does not affect the exit code."""
+    base = report.result.base
+    if base is None:
+        return
+    yield report.headline
+    yield from (f"{label}: {line}" for label, lines in report.claim_changes for line in lines)
+    for outcome in base.changed:
+        yield f'changed since {base.revision} in "{outcome.check.label}": {"; ".join(outcome.differences)}'
+    yield from base.notes
 
 
 def _element_name(outcome: CheckOutcome) -> str | None:
