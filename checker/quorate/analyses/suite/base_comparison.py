@@ -5,14 +5,23 @@ It informs a reviewer. Only the baseline in the working tree affects the exit co
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline import CheckRecord, read_baseline
-from quorate.analyses.suite.claim_comparison import claims_record, find_lost_claims, removed_checks
+from quorate.analyses.suite.behavior import COMPARISON_SECONDS, compare_steps, search_size
+from quorate.analyses.suite.claim_comparison import (
+    claims_record,
+    compare_counts,
+    find_lost_claims,
+    find_record,
+    newly_big_checks,
+    removed_checks,
+)
 from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
@@ -36,43 +45,85 @@ class BaseComparison:
 
 
 def compare_with_base(
-    previous: PreviousVersions, suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]
+    previous: PreviousVersions,
+    suites: Sequence[Suite],
+    outcomes: Sequence[CheckOutcome],
+    interrupted: Callable[[], bool],
 ) -> BaseComparison:
-    revision = str(previous.base)
-    changed: list[CheckOutcome] = []
-    lost: list[LostClaim] = []
-    gained: list[str] = []
-    notes: list[str] = []
+    review = _BaseReview(previous, interrupted)
     for suite in suites:
-        with OptionalStep(f"not compared with {revision}", notes.append):
+        with OptionalStep(f"not compared with {previous.base}", review.notes.append):
             if suite.protocol is not None:
                 raise UsageError(f"the shipped suite {suite.protocol} has no baseline")
             records = previous.base_baseline(suite.lock).records
-            if any(record.claims is None for record in records.values()):
-                notes.append(f"the baseline of {revision} is too old to compare claims")
-            lost += () if suite.unloadable else removed_checks(suite, records).values()
-            passed = [item for item in outcomes if item.check.origin.suite == suite.path and not item.problems]
-            changed += _changed_behavior(passed, records)
-            # For a check that failed or did not run, the working tree's baseline has the claims.
-            current = dict(read_baseline(suite.lock).records)
-            current |= {item.check.name: claims_record(item) for item in passed if not item.departures}
-            for check in suite.checks:
-                if check.name not in records:
-                    gained += [f'the check "{check.label}" is new'] if check.name in current else []
-                    continue
-                losses, gains = _compare_claims(
-                    check.label, records[check.name], current.get(check.name, CheckRecord())
-                )
-                lost += losses
-                gained += gains
-    return BaseComparison(revision, tuple(changed), tuple(lost), tuple(dict.fromkeys(gained)), tuple(notes))
+            own = [item for item in outcomes if item.check.origin.suite == suite.path]
+            passed = [item for item in own if not item.problems]
+            review.compare_claims(suite, records, passed)
+            review.compare_behavior(records, passed, with_steps=len(passed) == len(own))
+    gained = tuple(dict.fromkeys(review.gained))
+    notes = tuple(dict.fromkeys(review.notes))
+    return BaseComparison(str(previous.base), tuple(review.changed), tuple(review.lost), gained, notes)
 
 
-def _changed_behavior(outcomes: Sequence[CheckOutcome], records: Mapping[str, CheckRecord]) -> Iterator[CheckOutcome]:
-    for outcome in outcomes:
-        recorded = records.get(outcome.check.name, CheckRecord()).counts
-        if recorded is not None and (compared := with_differences(outcome, recorded)).differences:
-            yield compared
+class _BaseReview:
+    """The findings of a comparison so far."""
+
+    def __init__(self, previous: PreviousVersions, interrupted: Callable[[], bool]) -> None:
+        self.previous = previous
+        self.interrupted = interrupted
+        self.changed: list[CheckOutcome] = []
+        self.lost: list[LostClaim] = []
+        self.gained: list[str] = []
+        self.notes: list[str] = []
+
+    def compare_claims(self, suite: Suite, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome]) -> None:
+        too_old = f"the baseline of {self.previous.base} is too old to compare"
+        if any(record.claims is None for record in records.values()):
+            self.notes.append(f"{too_old} claims")
+        self.lost += () if suite.unloadable else removed_checks(suite, records).values()
+        self.lost += newly_big_checks(suite, records)
+        outcomes = {item.check.name: item for item in passed if not item.departures}
+        # For a check that failed or did not run, the working tree's baseline has the claims.
+        working = read_baseline(suite.lock).records
+        for check in suite.checks:
+            old = find_record(check, records)
+            if old is None:
+                is_known = check.name in outcomes or check.name in working
+                self.gained += [f'the check "{check.label}" is new'] if is_known else []
+                continue
+            new = claims_record(outcomes[check.name], old) if check.name in outcomes else find_record(check, working)
+            if new is not None and old.claims is not None and old.has_version_5_claims != new.has_version_5_claims:
+                self.notes.append(f"{too_old} the claims of checks that failed or did not run")
+                continue
+            losses, gains = _compare_claims(check.label, old, new or CheckRecord())
+            self.lost += losses
+            self.gained += gains
+
+    def compare_behavior(
+        self, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome], *, with_steps: bool
+    ) -> None:
+        """Compare the counts. An edit can keep them and still redirect a step, so then compare the steps too."""
+        edited: dict[str, list[CheckOutcome]] = {}
+        for outcome in passed:
+            record = find_record(outcome.check, records)
+            if record is None or record.counts is None or outcome.counts is None:
+                continue
+            if (compared := compare_counts(outcome, record)).differences:
+                self.changed.append(compared)
+            elif not outcome.counts.stopped_early and self.previous.is_users_model(outcome.check):
+                code = CodeComparison("", record, claims_record(outcome, CheckRecord()))
+                if not code.is_unchanged and (record.code is not None or self.previous.has_edits(outcome.check)):
+                    edited.setdefault(outcome.check.spec, []).append(compared)
+        deadline = time.process_time() + COMPARISON_SECONDS
+        for spec, group in edited.items() if with_steps else ():
+            if any(item.check.spec == spec for item in self.changed):
+                continue
+            smallest = min(group, key=search_size)
+            subject = f'the steps of "{smallest.check.label}" were not compared with {self.previous.base}'
+            with OptionalStep(subject, self.notes.append):
+                difference, _ = compare_steps(smallest, self.previous, deadline, self.interrupted)
+                if not difference.same:
+                    self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))
 
 
 def _compare_claims(check: str, old: CheckRecord, new: CheckRecord) -> tuple[Sequence[LostClaim], list[str]]:

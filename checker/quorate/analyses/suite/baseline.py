@@ -10,14 +10,15 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.suite import legacy_config
-from quorate.analyses.suite.claim_tables import claims_to_tables, parse_claims
-from quorate.analyses.suite.claims import SuiteClaim
+from quorate.analyses.suite.claim_tables import claims_to_tables, format_fingerprint, parse_claims, parse_fingerprint
+from quorate.analyses.suite.claims import StepCode, SuiteClaim
 from quorate.analyses.suite.config import parse_toml
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text
 
-VERSION = 5
+VERSION = 6
+FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
 CONFLICT = re.compile(r"^<{7}[^\n]*\n(.*?)(?:^\|{7}.*?)?^={7}\s*?\n(.*?)^>{7}[^\n]*\n?", re.DOTALL | re.MULTILINE)
 """A merge conflict, with the text of each side."""
@@ -34,6 +35,13 @@ class CheckRecord:
     variables: tuple[str, ...] = ()
     """The model's state variables in declaration order, by which a renamed one is recognized."""
     title: str = ""
+    code: StepCode | None = None
+    """None in a record from before version 6."""
+    is_big: bool = False
+
+    @property
+    def has_version_5_claims(self) -> bool:
+        return self.claims is not None and self.code is None
 
 
 @dataclass(frozen=True)
@@ -88,7 +96,11 @@ def _parse_record(table: Mapping[str, Any]) -> CheckRecord:
         return CheckRecord(_parse_counts(table))
     counts = _parse_counts(table) if "verdict" in table or "digest" in table else None
     claims = parse_claims(table["claims"])
-    return CheckRecord(counts, claims, tuple(table["variables"].split()), str(table.get("title", "")))
+    record = CheckRecord(counts, claims, tuple(table["variables"].split()), str(table.get("title", "")))
+    if "code" not in table and "detectors" not in table:
+        return record
+    code = StepCode(tuple(map(parse_fingerprint, table["code"])), tuple(map(parse_fingerprint, table["detectors"])))
+    return replace(record, code=code, is_big=table.get("size") == "big")
 
 
 def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
@@ -122,6 +134,11 @@ def _format_record(record: CheckRecord) -> Iterator[str]:
         yield f"title = {_toml_string(record.title)}"
     if record.claims is not None:
         yield f"variables = {_toml_string(' '.join(record.variables))}"
+    if record.is_big:
+        yield 'size = "big"'
+    if record.code is not None:
+        yield f"code = {_toml_value(list(map(format_fingerprint, record.code.actions)))}"
+        yield f"detectors = {_toml_value(list(map(format_fingerprint, record.code.detectors)))}"
     if record.claims == ():
         yield "claims = []"
     if record.counts is not None:
@@ -162,7 +179,7 @@ def _format_counts(counts: BaselineCounts) -> Iterator[str]:
 def _toml_value(value: Any) -> str:
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_toml_string(key)} = {_toml_value(item)}" for key, item in value.items()) + "}"
-    if isinstance(value, list):
+    if isinstance(value, list) and value:
         return "[\n" + "".join(f"  {_toml_value(item)},\n" for item in value) + "]"
     return _toml_string(value) if isinstance(value, str) else json.dumps(value)
 

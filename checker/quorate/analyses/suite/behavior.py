@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
-from quorate.data.errors import InternalError, QuorateError, join_names
+from quorate.data.errors import InternalError, QuorateError, UsageError, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
-from quorate.execution.divergence.compare import OldVersion, with_divergence
+from quorate.execution.divergence.compare import with_divergence
 from quorate.host import shell
 from quorate.host.files import portable_path
 from quorate.language.generated_steps import step_label
@@ -79,7 +79,7 @@ def describe_changes(
     deadline = time.process_time() + COMPARISON_SECONDS
     changes = []
     for group in groups.values():
-        change = _describe_change(sorted(group, key=_size), previous, deadline, interrupted)
+        change = _describe_change(sorted(group, key=search_size), previous, deadline, interrupted)
         is_pending = any(item.check == other.check for item in group for other in pending)
         changes.append(replace(change, is_accepted=not is_pending))
     return tuple(changes)
@@ -92,7 +92,7 @@ def _family(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> str:
     return next(cls for cls in reversed(outcome.model.lineage) if cls in changed)
 
 
-def _size(outcome: CheckOutcome) -> tuple[bool, int]:
+def search_size(outcome: CheckOutcome) -> tuple[bool, int]:
     """Order checks by their number of states, with those last whose state space was not fully explored."""
     counts = outcome.counts
     assert counts is not None
@@ -125,21 +125,16 @@ def _with_executions(
     check = change.checks[0].check
     revision = previous.revision(check.origin.suite).commit
     command = _diff_command(check, revision)
-    is_partial, states = _size(change.checks[0])
+    is_partial, _ = search_size(change.checks[0])
     if is_partial or not previous.is_users_model(check):
         return change
     change = replace(change, command=command)
-    if states > MAX_COMPARED_STATES:
-        return _with_line(change, f"not compared with commit {revision}: {states:,} states are too many")
-    if time.process_time() > deadline:
-        return _with_line(change, f"not compared with commit {revision}: out of time")
     try:
-        difference, actions = _compare_with_revision(check, previous.of(check), deadline, interrupted)
+        difference, actions = compare_steps(change.checks[0], previous, deadline, interrupted)
     except InternalError:
         raise
     except QuorateError as error:
-        reason = "out of time" if time.process_time() > deadline else error.message
-        return _with_line(change, f"not compared with commit {revision}: {reason}")
+        return _with_line(change, f"not compared with commit {revision}: {error.message}")
     if difference.same:
         return _with_line(change, f"the model has the same states and steps as in commit {revision}")
     lines = (*_changed_parts(difference, actions, revision), *facts)
@@ -167,17 +162,29 @@ def _with_line(change: BehaviorChange, line: str) -> BehaviorChange:
     return replace(change, lines=(*change.lines, line))
 
 
-def _compare_with_revision(
-    check: SuiteCheck, version: OldVersion, deadline: float, interrupted: Callable[[], bool]
+def compare_steps(
+    outcome: CheckOutcome, previous: PreviousVersions, deadline: float, interrupted: Callable[[], bool]
 ) -> tuple[Difference, list[str]]:
     """Return the difference of a check's model from an old version, and the actions where they diverge."""
     # Imported lazily because an unchanged model does not need it.
     from quorate.analyses.diff.diff import compare
 
-    old, new = version.load(), check.load_instance()
-    difference = compare(
-        old, new, max_states=MAX_COMPARED_STATES, interrupted=lambda: interrupted() or time.process_time() > deadline
-    )
+    def is_late() -> bool:
+        return time.process_time() > deadline
+
+    _, states = search_size(outcome)
+    if states > MAX_COMPARED_STATES:
+        raise UsageError(f"{states:,} states are too many")
+    if is_late():
+        raise UsageError("out of time")
+    old = previous.of(outcome.check).load()
+    new = outcome.check.load_instance()
+    try:
+        difference = compare(old, new, max_states=MAX_COMPARED_STATES, interrupted=lambda: interrupted() or is_late())
+    except QuorateError as error:
+        if is_late() and not isinstance(error, InternalError):
+            raise UsageError("out of time") from None
+        raise
     sides = ((new, difference.gained), (old, difference.lost))
     actions = [step_label(model, action) for model, side in sides for action in side.roots]
     return difference, list(dict.fromkeys(actions))

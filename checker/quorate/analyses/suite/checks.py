@@ -32,6 +32,7 @@ class CheckOrigin:
     """The properties that get their own row in the summary: all, if it is empty."""
     notes: SuiteNotes = field(default_factory=SuiteNotes)
     has_baseline: bool = False
+    needs_version_5_claims: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True)

@@ -2,36 +2,81 @@
 
 from __future__ import annotations
 
-import difflib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline import CheckRecord
+from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim, rule_of
+from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
+from quorate.host.files import portable_path
 
 
 def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
     """Add the differences from a record to an outcome and, if it has the expected result, its lost claims."""
-    compared = with_differences(outcome, record.counts)
+    compared = compare_counts(outcome, record)
     if outcome.problems:
         return compared
     counts = outcome.counts
-    is_complete = counts is not None and not counts.is_reduced and not counts.stopped_early
+    is_complete = (
+        record.counts is not None and counts is not None and not counts.is_reduced and not counts.stopped_early
+    )
     lost = find_lost_claims(
-        outcome.check.label, record, claims_record(outcome), has_same_states=is_complete and not compared.differences
+        outcome.check.label,
+        record,
+        claims_record(outcome, record),
+        has_same_states=is_complete and not compared.differences,
     )
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
     return replace(compared, lost=tuple(loss for loss in lost if rule_of(loss.subject) not in departed))
 
 
-def claims_record(outcome: CheckOutcome) -> CheckRecord:
-    return CheckRecord(outcome.counts, outcome.claims, () if outcome.model is None else outcome.model.variable_names)
+def compare_counts(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
+    """Add the differences from a record's counts to an outcome. An action that only has a new name is none."""
+    if record.counts is None:
+        return replace(outcome, differences=())
+    renamed = CodeComparison("", record, claims_record(outcome, record)).renamed_actions
+    actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
+    compared = with_differences(outcome, replace(record.counts, actions=actions))
+    return replace(compared, renamed_actions=tuple(renamed.items()))
+
+
+def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
+    """Return the record of an outcome, with the kind of fingerprints that the record `like` has."""
+    variables = () if outcome.model is None else outcome.model.variable_names
+    if like.has_version_5_claims:
+        # A saved trace has the same fingerprint in every version.
+        return CheckRecord(outcome.counts, outcome.version_5_claims or outcome.claims, variables)
+    return CheckRecord(outcome.counts, outcome.claims, variables, code=outcome.code)
+
+
+def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:
+    """Return the record of a check, or else that of a check with the same `name` in the suite and other options."""
+    if check.name in records:
+        return records[check.name]
+    for key, record in records.items():
+        # The label of a point in a sweep ends with its values.
+        if check.title and record.title in (check.label, check.title):
+            old_model = record.claims[0].model if record.claims else ""
+            is_only_moved = key.replace(old_model, portable_path(check.model), 1) == check.name
+            return record if is_only_moved else replace(record, counts=None)
+    return None
+
+
+def newly_big_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> list[LostClaim]:
+    """Return the checks that have left the default run. Records from before version 6 have no size."""
+    recorded = [(check.label, find_record(check, records)) for check in suite.checks if check.is_big]
+    return [
+        LostClaim(label, "check removed", f'the check "{label}"', "is now big, so it runs only with --all")
+        for label, record in recorded
+        if record is not None and record.code is not None and not record.is_big
+    ]
 
 
 def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:
@@ -58,18 +103,27 @@ def find_lost_claims(
 
     `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
     """
-    comparison = _ClaimComparison(check, _renamings(recorded.variables, current.variables), has_same_states)
+    code = CodeComparison(check, recorded, current)
+    comparison = _ClaimComparison(check, code, has_same_states)
+    assertions = [claim for claim in current.claims or () if claim.subject.steps]
     unmatched = list(current.claims or ())
     changed = []
     losses: list[LostClaim] = []
     for old in recorded.claims or ():
-        same = [new for new in unmatched if comparison.means_the_same(old.subject, new.subject)]
+        if old.subject.steps:
+            loss = code.assertion_loss(old.subject, [claim.subject for claim in assertions])
+            # All assertions of a check have the same evidence and scope.
+            losses += [loss] if loss else comparison.compare(old, assertions[0])
+            continue
+        same = [new for new in unmatched if code.means_the_same(old.subject, new.subject)]
         # A property keeps its claim under a new name, but not if its old name now stands for something else.
         namesakes = [new for new in same if new.subject.name == old.subject.name]
         is_renamed = all(new.subject.name != old.subject.name for new in current.claims or ())
         if matches := same if is_renamed else namesakes:
             unmatched.remove(matches[0])
             losses += comparison.compare(old, matches[0])
+            if old.evidence is not EvidenceKind.VIOLATED and (loss := code.detector_loss(old.subject)):
+                losses.append(loss)
         # A violation that has disappeared is the concern of the check's expected verdict.
         elif old.evidence is not EvidenceKind.VIOLATED or not is_renamed:
             changed.append(old.subject.name)
@@ -81,28 +135,13 @@ def find_lost_claims(
     return tuple(dict.fromkeys(losses))
 
 
-def _renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
-    """Pair each variable that has disappeared with the new one that is declared in its place."""
-    pairs: list[tuple[str, str]] = []
-    for _, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():
-        if old_end - old_start == new_end - new_start:
-            pairs += zip(old[old_start:old_end], new[new_start:new_end], strict=True)
-    return {before: after for before, after in pairs if before not in new and after not in old}
-
-
 @dataclass(frozen=True)
 class _ClaimComparison:
     """The comparison of old and new claims of one `check`."""
 
     check: str
-    renamings: Mapping[str, str]
+    code: CodeComparison
     has_same_states: bool
-
-    def means_the_same(self, old: Fingerprinted, new: Fingerprinted) -> bool:
-        if old.digest != new.digest or len(old.variables) != len(new.variables):
-            return False
-        pairs = zip(old.variables, new.variables, strict=True)
-        return all(after == self.renamings.get(before, before) for before, after in pairs)
 
     def compare(self, old: SuiteClaim, new: SuiteClaim) -> Iterator[LostClaim]:
         name = old.subject.name
@@ -113,8 +152,19 @@ class _ClaimComparison:
             return
         if narrowings := list(_narrowings(old.scope, new.scope)):
             yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
+        for bound in () if self.has_same_states else new.scope.bounds:
+            if self._is_in_edited_step(bound, old.scope):
+                change = f"may have a tighter bound: the code of {bound.steps[0]} changed"
+                yield LostClaim(self.check, "code changed", name, change)
         for assumption in self._added_assumptions(old.scope, new.scope):
             yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}")
+
+    def _is_in_edited_step(self, bound: Fingerprinted, old: ClaimScope) -> bool:
+        """Return True if a `within` has kept its text and its action, but not the code that leads to it."""
+        is_known = any(
+            bound.steps and (before.name, before.steps) == (bound.name, bound.steps) for before in old.bounds
+        )
+        return is_known and not any(self.code.means_the_same(before, bound) for before in old.bounds)
 
     def _added_assumptions(self, old: ClaimScope, new: ClaimScope) -> Iterator[str]:
         yield from (condition for condition in new.conditions if condition not in old.conditions)
@@ -126,8 +176,9 @@ class _ClaimComparison:
         if kinds := [kind for kind in new.possible_failures if kind not in assumed]:
             yield f"that no step fails ({', '.join(kinds)})"
         recorded = (*old.fairness, *old.bounds)
-        for assumption in (*new.fairness, *(() if self.has_same_states else new.bounds)):
-            if not any(self.means_the_same(before, assumption) for before in recorded):
+        bounds = [bound for bound in new.bounds if not self._is_in_edited_step(bound, old)]
+        for assumption in (*new.fairness, *(() if self.has_same_states else bounds)):
+            if not any(self.code.means_the_same(before, assumption) for before in recorded):
                 is_edited = any(before.name == assumption.name for before in recorded)
                 yield f"a changed version of {assumption.name}" if is_edited else assumption.name
 

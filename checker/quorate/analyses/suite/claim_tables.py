@@ -13,10 +13,10 @@ from quorate.host.files import portable_path
 def claims_to_tables(claims: Sequence[SuiteClaim]) -> list[dict[str, Any]]:
     tables: dict[str, dict[str, Any]] = {}
     for claim in claims:
-        scope = {key: value for key, value in claim.scope.to_data(_format_fingerprint).items() if value}
+        scope = {key: value for key, value in claim.scope.to_data(format_fingerprint).items() if value}
         shared = {"model": portable_path(claim.model), "evidence": claim.evidence.value, **scope}
         table = tables.setdefault(repr(shared), {**shared, "subjects": []})
-        table["subjects"].append(_format_fingerprint(claim.subject))
+        table["subjects"].append(format_fingerprint(claim.subject))
     return list(tables.values())
 
 
@@ -30,13 +30,13 @@ def parse_claims(tables: Sequence[Mapping[str, Any]]) -> tuple[SuiteClaim, ...]:
             free=tuple(_parse_range(name, limits) for name, limits in table.get("free", {}).items()),
             conditions=tuple(table.get("conditions", ())),
             faults=table.get("faults", ""),
-            bounds=tuple(map(_parse_fingerprint, table.get("bounds", ()))),
-            fairness=tuple(map(_parse_fingerprint, table.get("fairness", ()))),
+            bounds=tuple(map(parse_fingerprint, table.get("bounds", ()))),
+            fairness=tuple(map(parse_fingerprint, table.get("fairness", ()))),
             possible_failures=tuple(table.get("possible_failures", ())),
             assumptions=tuple(table.get("assumptions", ())),
         )
         claims += [
-            SuiteClaim(table["model"], _parse_fingerprint(key), EvidenceKind(table["evidence"]), scope)
+            SuiteClaim(table["model"], parse_fingerprint(key), EvidenceKind(table["evidence"]), scope)
             for key in table["subjects"]
         ]
     return tuple(claims)
@@ -47,12 +47,13 @@ def _parse_range(name: str, limits: Mapping[str, Any]) -> ParameterRange:
     return ParameterRange(name, numbers.get("minimum"), numbers.get("maximum"))
 
 
-def _format_fingerprint(subject: Fingerprinted) -> str:
-    """Return `name # digest variables`. Each record repeats it, so that git can merge records independently."""
-    return " ".join((subject.name, "#", subject.digest, *subject.variables))
+def format_fingerprint(subject: Fingerprinted) -> str:
+    """Return `name # digest variables @steps`. Each record repeats it, so that git can merge records independently."""
+    return " ".join((subject.name, "#", subject.digest, *subject.variables, *(f"@{step}" for step in subject.steps)))
 
 
-def _parse_fingerprint(text: str) -> Fingerprinted:
+def parse_fingerprint(text: str) -> Fingerprinted:
     name, fingerprint = text.rsplit(" # ", 1)
-    digest, *variables = fingerprint.split()
-    return Fingerprinted(name, digest, tuple(variables))
+    digest, *words = fingerprint.split()
+    steps = tuple(word[1:] for word in words if word.startswith("@"))
+    return Fingerprinted(name, digest, tuple(word for word in words if not word.startswith("@")), steps)

@@ -53,11 +53,24 @@ class Fingerprinted:
     name: str
     digest: str
     variables: tuple[str, ...] = ()
+    steps: tuple[str, ...] = ()
+    """The actions to which it applies."""
 
     @classmethod
     def of_text(cls, name: str, meaning: object = None) -> Fingerprinted:
         """Return the fingerprint of something that `meaning`, or else its name, describes completely."""
         return cls(name, hashlib.sha256(ascii(name if meaning is None else meaning).encode()).hexdigest()[:16])
+
+
+@dataclass(frozen=True)
+class StepCode:
+    """The code of a model's `actions`, and its `detectors`, each with its initial value and the steps that write it.
+
+    In a check's outcome, every variable is listed as a detector. A baseline keeps those that `detectors.py` selects.
+    """
+
+    actions: tuple[Fingerprinted, ...] = ()
+    detectors: tuple[Fingerprinted, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -91,7 +104,7 @@ class ClaimScope:
             "free": {free.name: _limits(free) for free in self.free},
             "conditions": list(self.conditions),
             "faults": self.faults,
-            "bounds": sorted(map(describe, self.bounds)),
+            "bounds": sorted(set(map(describe, self.bounds))),
             "fairness": sorted(map(describe, self.fairness)),
             "possible_failures": list(self.possible_failures),
             "assumptions": list(self.assumptions),
@@ -127,7 +140,7 @@ class LostClaim:
     """A way in which a `check` claims less than its baseline. `change` describes it, after the `subject`."""
 
     check: str
-    kind: Literal["check removed", "removed", "redefined", "weaker", "narrower", "assumption"]
+    kind: Literal["check removed", "removed", "redefined", "code changed", "weaker", "narrower", "assumption"]
     subject: str
     change: str
 

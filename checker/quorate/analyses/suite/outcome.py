@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 
 from quorate.analyses.suite.checks import PropertyCheck, SearchCheck, SuiteCheck
-from quorate.analyses.suite.claims import LostClaim, SuiteClaim
+from quorate.analyses.suite.claims import LostClaim, StepCode, SuiteClaim
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.step_sequence import SequenceResult
@@ -80,6 +80,10 @@ class CheckOutcome:
     result: CheckResult | ProofResult | SequenceResult | None = None
     model: ModelFacts | None = None
     claims: tuple[SuiteClaim, ...] = ()
+    version_5_claims: tuple[SuiteClaim, ...] | None = None
+    """The claims with the fingerprints of that baseline version, if the run compares with one."""
+    code: StepCode = field(default_factory=StepCode)
+    renamed_actions: tuple[tuple[str, str], ...] = ()
     counts: BaselineCounts | None = None
     counterexample: Trace | None = None
     error: str | None = None

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 
-from quorate.analyses.suite.baseline import Baseline, parse_baseline
-from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SuiteCheck
+from quorate.analyses.check.check import check as search
+from quorate.analyses.suite.baseline import Baseline, CheckRecord, parse_baseline
+from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SearchCheck, SuiteCheck
+from quorate.analyses.suite.claims import rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.optional_step import OptionalStep
-from quorate.data.trace import Trace
-from quorate.execution.divergence.compare import OldVersion, with_divergence
+from quorate.data.trace import Trace, violation_name
+from quorate.data.verdict import Violated
+from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
 from quorate.host import git
 from quorate.host.input import decode_text
 from quorate.host.revision import GitRevision
@@ -24,6 +28,8 @@ from quorate.language.loading.git_revisions import is_project_model, load_old_mo
 from quorate.language.loading.snapshot import SourceSnapshot
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules
+
+MAX_OLD_STATES = 200_000
 
 
 class PreviousVersions:
@@ -51,10 +57,17 @@ class PreviousVersions:
         if head is None or lock is None:
             raise UsageError("git does not track the suite's lock file")
         revision = self._named(git.last_change(head.root, lock.relative_to(head.root).as_posix()) or "HEAD", folder)
-        files = (path for path in (*self.current.sources, *self.current.data) if revision.locate(path))
-        if git.is_cut_off(folder, revision.commit) and all(map(revision.is_unchanged, files)):
+        if git.is_cut_off(folder, revision.commit) and self._is_current(revision):
             raise UsageError("the history is missing from this shallow clone; fetch a revision and pass it as --base")
         return revision
+
+    def has_edits(self, check: SuiteCheck) -> bool:
+        return not self._is_current(self.revision(check.origin.suite))
+
+    def _is_current(self, revision: GitRevision) -> bool:
+        """Return True if the files of the repository that the run has loaded are the same in a revision."""
+        files = (path for path in (*self.current.sources, *self.current.data) if path.is_relative_to(revision.root))
+        return all(revision.is_unchanged(path) or git.is_ignored(path) for path in files)
 
     def _read_base_baseline(self, lock: Path) -> Baseline:
         """Return a baseline as it is in the revision `base`. Raises QuorateError."""
@@ -64,6 +77,12 @@ class PreviousVersions:
         if former is None:
             raise UsageError(f"it has no {lock.name} in the folder {lock.resolve().parent.name}")
         return parse_baseline(decode_text(revision.read(former), lock), lock)
+
+    def base_records(self, suite: Suite) -> Mapping[str, CheckRecord]:
+        """Return a suite's records in the revision `base`, or none. The comparison with it reports any error."""
+        with suppress(QuorateError):
+            return {} if self.base is None or suite.protocol else self.base_baseline(suite.lock).records
+        return {}
 
     def of(self, check: SuiteCheck) -> OldVersion:
         revision = self.revision(check.origin.suite)
@@ -92,6 +111,29 @@ class PreviousVersions:
         if trace is not None and outcome.is_unexpected_violation:
             trace = self._compare(check, trace)
         return replace(outcome, counterexample=trace, departures=tuple(departures))
+
+    def search_old_version(self, outcome: CheckOutcome, interrupted: Callable[[], bool]) -> CheckOutcome:
+        """Note if the previous version violates a property too, although by another execution."""
+        trace = outcome.counterexample
+        if trace is None or trace.divergence is None or not isinstance(outcome.check, SearchCheck):
+            return outcome
+        with suppress(QuorateError):
+            version = self.of(outcome.last_check)
+            sentence = OLD_VIOLATION.format(version.name)
+            if trace.divergence.kind in ("unknown", "property") or trace.divergence.summary == sentence:
+                return outcome
+            verdict = search(
+                version.load(),
+                properties=[rule_of(trace.property)] if trace.property else None,
+                deadlock=outcome.check.deadlock,
+                max_states=MAX_OLD_STATES,
+                with_advice=False,
+                interrupted=interrupted,
+            ).verdict
+            if isinstance(verdict, Violated) and violation_name(verdict.trace) == violation_name(trace):
+                divergence = replace(trace.divergence, summary=f"{sentence} {trace.divergence.summary}")
+                return replace(outcome, counterexample=replace(trace, divergence=divergence))
+        return outcome
 
     def _compare(self, check: SuiteCheck, trace: Trace) -> Trace:
         errors: list[str] = []

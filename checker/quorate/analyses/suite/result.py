@@ -77,7 +77,7 @@ class SuiteResult(Renderable):
     def exit_code(self) -> Exit:
         """The exit code of the most severe finding."""
         codes = [outcome_exit_code(outcome) for outcome in self.outcomes if not outcome.is_skipped]
-        codes += [Exit.VACUOUS for _ in self.stale]
+        codes += [Exit.VACUOUS for _ in (*self.stale, *self.removed)]
         codes += [update.error.exit_code for update in self.updates if update.error is not None]
         return Exit.of_all(codes)
 

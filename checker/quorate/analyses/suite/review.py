@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from quorate.analyses.suite.answer import SuiteAnswer
-from quorate.analyses.suite.baseline import VERSION, Baseline, CheckRecord, read_baseline
+from quorate.analyses.suite.baseline import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claim_comparison import compare_with_record, removed_checks
+from quorate.analyses.suite.claim_comparison import compare_with_record, find_record, newly_big_checks, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.further_violations import with_further_violations
@@ -44,9 +44,18 @@ class SuiteBaselines:
         counts = self.by_suite[check.origin.suite].records.get(check.name, CheckRecord()).counts
         return 0 if counts is None else counts.generated
 
+    def is_recorded(self, check: SuiteCheck) -> bool:
+        return check.name in self.by_suite[check.origin.suite].records
+
+    def with_needed_claims(self, check: SuiteCheck, base: Mapping[str, CheckRecord]) -> SuiteCheck:
+        """Make a check compute the fingerprints of version 5 too, if its own record or that of the `base` has them."""
+        records = (find_record(check, records) for records in (self.by_suite[check.origin.suite].records, base))
+        is_needed = any(record is not None and record.has_version_5_claims for record in records)
+        return replace(check, origin=replace(check.origin, needs_version_5_claims=is_needed))
+
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
-        record = self.by_suite[outcome.check.origin.suite].records.get(outcome.check.name, CheckRecord())
+        record = find_record(outcome.check, self.by_suite[outcome.check.origin.suite].records) or CheckRecord()
         checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
         outcome = with_further_violations(outcome, checks, record.counts)
         compared = compare_with_record(outcome, record)
@@ -61,13 +70,16 @@ class SuiteBaselines:
         # The sweeps of a model that does not load are not expanded, so their records only seem to be stale.
         has_errors = any(outcome.error or not outcome.has_run for outcome in result.outcomes)
         removed = [self.removed_checks(suite) for suite in self.suites if not (has_errors and suite.unloadable)]
+        big = [loss for suite in self.suites for loss in newly_big_checks(suite, self.by_suite[suite.path].records)]
         result = replace(
             result,
             stale=tuple(name for checks in removed for name in checks),
-            removed=tuple(loss for checks in removed for loss in checks.values()),
+            removed=(*(loss for checks in removed for loss in checks.values()), *big),
             new=tuple(outcome.check.name for outcome in result.outcomes if self._is_new(outcome)),
         )
-        return replace(result, notes=(*result.notes, *self._advice(result)))
+        renamed = dict.fromkeys(pair for outcome in result.outcomes for pair in outcome.renamed_actions)
+        notes = [f"the action {old} was renamed to {new}" for old, new in renamed]
+        return replace(result, notes=(*result.notes, *notes, *self._advice(result)))
 
     def update(self, result: SuiteResult) -> SuiteResult:
         """Rewrite the baselines if the run is verified."""
@@ -82,6 +94,7 @@ class SuiteBaselines:
             outcomes = [outcome for outcome in result.outcomes if outcome.check.origin.suite == suite.path]
             removed = {} if result.is_partial or suite.unloadable else self.removed_checks(suite)
             accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
+            accepted += tuple(newly_big_checks(suite, self.by_suite[suite.path].records))
             update = update_baseline(suite, outcomes, removed)
             updates.append(update if update.error else replace(update, accepted=accepted))
         notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
@@ -93,7 +106,7 @@ class SuiteBaselines:
             return False
         # Earlier versions record only searches.
         return (
-            baseline.version == VERSION or outcome.counts is not None
+            baseline.version >= FIRST_VERSION_WITH_CLAIMS or outcome.counts is not None
         ) and outcome.check.name not in baseline.records
 
     def _advice(self, result: SuiteResult) -> Iterator[str]:
@@ -104,8 +117,12 @@ class SuiteBaselines:
             baseline = self.by_suite[suite.path]
             if baseline.version is None:
                 yield f"{suite.lock} is missing, so only verdicts were compared; `quorate test --update` creates it"
-            elif baseline.version < VERSION or any(record.claims is None for record in baseline.records.values()):
+            elif baseline.version < FIRST_VERSION_WITH_CLAIMS or any(
+                record.claims is None for record in baseline.records.values()
+            ):
                 yield f"{suite.lock} is too old to detect lost claims; `quorate test --update --all` upgrades it"
+            elif any(record.has_version_5_claims for record in baseline.records.values()):
+                yield f"{suite.lock} is too old to detect every lost claim; `quorate test --update --all` upgrades it"
             yield from (
                 f"{check.label} does not load, so no record can be removed"
                 for check in suite.unloadable

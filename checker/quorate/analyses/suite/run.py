@@ -12,6 +12,7 @@ from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
 from quorate.analyses.suite.base_comparison import compare_with_base
 from quorate.analyses.suite.behavior import describe_changes
 from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.claim_comparison import newly_big_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.hunt import BugHunter
@@ -99,6 +100,8 @@ def run_suite(
     previous = PreviousVersions(base, snapshot)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
     baselines = SuiteBaselines(suites, checks, is_update=update)
+    base_records = {suite.path: previous.base_records(suite) for suite in suites}
+    checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with (
         snapshot.copy().in_use(),
         DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted,
@@ -128,7 +131,7 @@ def run_suite(
         )
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
-            result = replace(result, base=compare_with_base(previous, suites, outcomes))
+            result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
         # Next to a counterexample or a departure, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed
@@ -169,7 +172,7 @@ def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     """Run one check of a loaded suite and compare it with the baseline, for a test runner with its own scheduler."""
     baselines = SuiteBaselines([suite])
     with SourceSnapshot().in_use() as snapshot, DeferredInterrupt() as interrupted:
-        outcome = run_check(check, CheckResources(interrupted=interrupted))
+        outcome = run_check(baselines.with_needed_claims(check, {}), CheckResources(interrupted=interrupted))
     if interrupted():
         # The search absorbed the Ctrl-C, so pass it on.
         raise KeyboardInterrupt
@@ -181,7 +184,8 @@ def find_removed_checks(suite: Suite) -> list[LostClaim]:
     """Return the checks that a loaded suite lacks, although its baseline records their claims."""
     baselines = SuiteBaselines([suite])
     records = baselines.by_suite[suite.path].records
-    return [loss for name, loss in baselines.removed_checks(suite).items() if records[name].claims is not None]
+    removed = [loss for name, loss in baselines.removed_checks(suite).items() if records[name].claims is not None]
+    return [*removed, *newly_big_checks(suite, records)]
 
 
 def _select_checks(
@@ -239,6 +243,9 @@ class _SelectedRun:
         if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
             outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
         outcome = self.previous.point_at_edit(self.baselines.compare(outcome))
+        # A record shows that the previous version passed.
+        if outcome.is_unexpected_violation and not self.baselines.is_recorded(outcome.check):
+            outcome = self.previous.search_old_version(outcome, self.interrupted)
         if outcome.has_run:
             self.observer.on_finished(outcome)
             self.is_stopping = self.fail_fast and bool(outcome.problems)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 
 from quorate.analyses.suite.baseline import REGENERATE_HINT, Baseline, CheckRecord, format_baseline, read_baseline
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.detectors import DetectorFinder
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import BaselineUpdate
 from quorate.data.errors import UsageError
@@ -37,7 +39,8 @@ def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
 
 def update_baseline(suite: Suite, outcomes: Sequence[CheckOutcome], removed: Collection[str]) -> BaselineUpdate:
     """Record the `outcomes` of a suite, and delete the records of the `removed` checks."""
-    fresh = {outcome.check.name: _record(outcome) for outcome in outcomes}
+    detectors = DetectorFinder(suite.checks)
+    fresh = {outcome.check.name: _record(outcome, detectors) for outcome in outcomes}
     try:
         while (count := _try_update(suite, fresh, removed)) is None:
             pass
@@ -54,6 +57,9 @@ def _try_update(suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collect
     content = path.read_bytes() if path.exists() else None
     kept = {name: record for name, record in read_for_update(suite, fresh).records.items() if name not in removed}
     records = {**kept, **fresh}
+    for check in suite.checks:
+        if check.name in records and records[check.name].code is not None:
+            records[check.name] = replace(records[check.name], is_big=check.is_big)
     try:
         write_user_file(path, format_baseline(records).encode(), replaces="nothing" if content is None else content)
     except (FileChangedError, FileExistsError):
@@ -63,7 +69,8 @@ def _try_update(suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collect
     return len(records)
 
 
-def _record(outcome: CheckOutcome) -> CheckRecord:
+def _record(outcome: CheckOutcome, detectors: DetectorFinder) -> CheckRecord:
     claims = tuple(claim for claim in outcome.claims if claim.evidence.is_decided)
     variables = () if outcome.model is None else outcome.model.variable_names
-    return CheckRecord(outcome.counts, claims, variables, outcome.check.label if outcome.check.title else "")
+    title = outcome.check.label if outcome.check.title else ""
+    return CheckRecord(outcome.counts, claims, variables, title, code=detectors.select(outcome))

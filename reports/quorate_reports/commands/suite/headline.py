@@ -7,6 +7,7 @@ from typing import assert_never
 
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.checks import ScenarioCheck
+from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names
@@ -25,22 +26,27 @@ def format_suite_headline(result: SuiteResult) -> str:
         return printable(f"{answer}: {_reason(result)}")
     if result.departures:
         rules = [f'"{departure.rule}"' for _, departure in result.departures]
-        lost = ", and claims were lost" if result.lost_claims else ""
+        lost = ", and claims were lost" if _certain(result.lost_claims) else ""
         return printable(f"{answer}, but departs from the rule{'s' if rules[1:] else ''} {join_names(rules)}{lost}")
-    losses = describe_losses(result.lost_claims, with_checks=False)
+    losses = describe_losses(_certain(result.lost_claims), with_checks=False)
     if len(losses) > MAX_NAMED_LOSSES:
         losses[MAX_NAMED_LOSSES:] = [f"and {len(losses) - MAX_NAMED_LOSSES} more"]
     return f"{answer}, but claims were lost: {'; '.join(losses)}"
 
 
 def headline_style(result: SuiteResult) -> str:
-    if _is_weaker(result):
+    if _is_weaker(result) or (result.answer is SuiteAnswer.VERIFIED and result.lost_claims):
         return WARN
     return {SuiteAnswer.VERIFIED: GOOD, SuiteAnswer.UNDECIDED: WARN}.get(result.answer, BAD)
 
 
 def _is_weaker(result: SuiteResult) -> bool:
-    return result.answer is SuiteAnswer.VERIFIED and bool(result.lost_claims or result.departures)
+    return result.answer is SuiteAnswer.VERIFIED and bool(_certain(result.lost_claims) or result.departures)
+
+
+def _certain(losses: Sequence[LostClaim]) -> list[LostClaim]:
+    """Omit the claims whose code changed in a way that may be harmless."""
+    return [loss for loss in losses if loss.kind != "code changed"]
 
 
 def _reason(result: SuiteResult) -> str:
@@ -80,14 +86,18 @@ def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
 
 def _caveat(result: SuiteResult) -> str | None:
     base = result.base
-    if base is not None and base.lost:
+    if base is not None and _certain(base.lost):
         return f"claims were lost since {base.revision}"
     if any(outcome.differences for outcome in result.outcomes):
         return "the behavior changed"
     if base is not None and base.changed:
         return f"the behavior changed since {base.revision}"
+    if subjects := {loss.subject for loss in result.lost_claims}:
+        return f"the code of {pluralize(len(subjects), 'claim')} changed"
+    if base is not None and (subjects := {loss.subject for loss in base.lost}):
+        return f"the code of {pluralize(len(subjects), 'claim')} changed since {base.revision}"
     if base is not None and base.notes:
-        return f"the claims were not compared with {base.revision}"
+        return f"the comparison with {base.revision} is incomplete"
     if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):
         return "no property was decided"
     passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]

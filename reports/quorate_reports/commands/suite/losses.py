@@ -12,7 +12,7 @@ def describe_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) ->
     """Return a line for each change. A change of scope gets one line for all the properties that it affects."""
     groups: dict[tuple[str, str], list[LostClaim]] = {}
     for loss in losses:
-        is_shared = loss.kind in ("narrower", "assumption")
+        is_shared = loss.kind in ("narrower", "assumption", "code changed")
         groups.setdefault(("" if is_shared else loss.subject, loss.change), []).append(loss)
     lines = []
     for group in groups.values():

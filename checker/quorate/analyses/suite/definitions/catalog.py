@@ -7,9 +7,8 @@ from collections.abc import Iterable, Sequence
 from types import FunctionType
 
 from quorate.analyses.suite.claims import Fingerprinted
-from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.data.proof_results import ProofBound
-from quorate.language.actions import within
 
 
 def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str, Fingerprinted]:
@@ -24,16 +23,6 @@ def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str
     return fingerprints
 
 
-def assertion_fingerprints(source: ModelSource) -> list[Fingerprinted]:
-    """Return the fingerprint of each `assert` that an action may reach."""
-    return [
-        source.fingerprint(
-            f"the assertion {_assertion_text(statement)} in {function.__name__}", CodeSlice(function, (statement,))
-        )
-        for function, statement in source.find_statements(lambda _, node: isinstance(node, ast.Assert))
-    ]
-
-
 def bound_fingerprints(
     source: ModelSource, restricting: Sequence[ProofBound] | None = None
 ) -> tuple[Fingerprinted, ...]:
@@ -42,15 +31,10 @@ def bound_fingerprints(
     lines = {bound.span.line for bound in restricting or () if bound.span is not None}
     conditions = {bound.condition for bound in restricting or ()}
 
-    def is_bound(function: FunctionType, statement: ast.stmt) -> bool:
-        if within not in source.callees(function, statement):
-            return False
+    def is_selected(statement: ast.stmt) -> bool:
         return restricting is None or any(statement.lineno <= line <= (statement.end_lineno or line) for line in lines)
 
-    bounds = []
-    for function, statement in source.find_statements(is_bound):
-        name = f"the bound {ast.unparse(statement)} in {function.__name__}"
-        bounds.append(source.fingerprint(name, (function.__name__, CodeSlice(function, (statement,)))))
+    bounds = source.bounds(is_selected)
     for constraint in metadata.constraints():
         if restricting is None or constraint.name in conditions:
             bounds.append(source.fingerprint(f"the constraint {constraint.name}", constraint))
@@ -60,6 +44,14 @@ def bound_fingerprints(
         bounds.append(source.fingerprint(f"the bound late={limit}", ("late", limit)))
     # Some bounds, such as those of timers, exist only in compiled form.
     return tuple(bounds) or (Fingerprinted.of_text("a bound"),)
+
+
+def bound_name(function: FunctionType, statement: ast.stmt) -> str:
+    return f"the bound {ast.unparse(statement)} in {function.__name__}"
+
+
+def assertion_name(function: FunctionType, statement: ast.stmt) -> str:
+    return f"the assertion {_assertion_text(statement)} in {function.__name__}"
 
 
 def _assertion_text(statement: ast.stmt) -> str:

@@ -20,10 +20,16 @@ class CanonicalSyntax:
     """The `text` of a function or a slice of it, in which locals are numbered and other names are placeholders.
 
     `values` has the value of each global, and `variables` the name of each state variable, in order of occurrence.
+    `scope` replaces the globals of the function.
     """
 
     def __init__(
-        self, function: FunctionType, tree: ast.FunctionDef, state: Collection[str], fields: Collection[str]
+        self,
+        function: FunctionType,
+        tree: ast.FunctionDef,
+        state: Collection[str],
+        fields: Collection[str],
+        scope: Mapping[str, Any] | None = None,
     ) -> None:
         self.values: list[Any] = [function.__defaults__, list((function.__kwdefaults__ or {}).values())]
         self.variables: list[str] = []
@@ -38,10 +44,14 @@ class CanonicalSyntax:
         self.parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
         self._state = state
         self._fields = fields
-        self._globals = ChainMap(closure_values(function), function.__globals__)
+        self._globals = ChainMap(closure_values(function), function.__globals__) if scope is None else scope
         self._callables = _callable_nodes(tree)
         self._numbers: dict[object, int] = {}
         local_names = (*self.parameters, *SourceFunction(function, tree, "").local_names)
+        if scope is not None:
+            # A part of a function may read a local that it does not assign.
+            names = (node.id for node in ast.walk(tree) if isinstance(node, ast.Name))
+            local_names += tuple(name for name in names if name.startswith("local "))
         self.text = self._dump([tree.args, tree.body], dict.fromkeys(local_names, tree))
 
     def _dump(self, node: Any, binders: Mapping[str, ast.AST]) -> str:

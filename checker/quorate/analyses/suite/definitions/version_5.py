@@ -1,16 +1,123 @@
-"""The part of a function that determines what some of its statements do."""
+"""The fingerprints of baseline version 5, which are computed only to compare with such a baseline. Do not change them.
+
+They cover a slice of each function, and miss the edits that the slice omits.
+"""
 
 from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Collection, Iterator
+import functools
+from collections.abc import Callable, Collection, Iterator
+from types import FunctionType
 from typing import Any
 
+from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
+from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.compiler.source import COMPREHENSIONS, assigned_names
-from quorate.language.source.writes import own_write, root_name
+from quorate.language.actions import within
+from quorate.language.declarations import Bool
+from quorate.language.history.effects import history_variables
+from quorate.language.model import Model
+from quorate.language.source.writes import own_write, root_name, written_variable
 
 BLOCKS = ("body", "orelse", "cases")
+
+
+class Version5Source(ModelSource):
+    """The source of a model, as Quorate 1.2.0 fingerprinted it."""
+
+    def __init__(self, model: Model) -> None:
+        super().__init__(model)
+        self.callees = functools.cache(self._find_callees)
+        self._changes_state = functools.cache(self._may_change_state)
+        self._written = functools.cache(self._find_written)
+        # The copies that `shared` makes take the properties that have been computed.
+        _ = self.monitors
+
+    def _read_syntax(self, code: FunctionType | CodeSlice) -> CanonicalSyntax:
+        function = code.function if isinstance(code, CodeSlice) else code
+        tree = self.tree(function)
+        assert tree is not None
+        if isinstance(code, CodeSlice):
+            tree = slice_function(tree, code.statements)
+        return CanonicalSyntax(function, tree, self.variables, self.field_names)
+
+    def assertions(self) -> list[Fingerprinted]:
+        return [
+            self.fingerprint(assertion_name(function, statement), CodeSlice(function, (statement,)))
+            for function, statement in self.find_statements(lambda _, node: isinstance(node, ast.Assert))
+        ]
+
+    def bounds(self, is_selected: Callable[[ast.stmt], bool]) -> list[Fingerprinted]:
+        def is_bound(function: FunctionType, statement: ast.stmt) -> bool:
+            return within in self.callees(function, statement) and is_selected(statement)
+
+        return [
+            self.fingerprint(bound_name(function, statement), (function.__name__, CodeSlice(function, (statement,))))
+            for function, statement in self.find_statements(is_bound)
+        ]
+
+    def monitor_parts(self, variable: str) -> list[Any]:
+        return [self.member(variable)[0].init, self.updates_of(variable)] if variable in self.monitors else []
+
+    @functools.cached_property
+    def step_statements(self) -> list[tuple[FunctionType, ast.stmt]]:
+        """The statements of the actions and of their helpers."""
+        reachable = self.reachable_code([action.body for action in self.model._meta.actions])
+        trees = [(code, self.tree(code)) for code in reachable if isinstance(code, FunctionType)]
+        return [(code, node) for code, tree in trees if tree for node in ast.walk(tree) if isinstance(node, ast.stmt)]
+
+    @functools.cached_property
+    def monitors(self) -> set[str]:
+        """The variables whose updates belong to the properties: history, and flags that no step reads.
+
+        A search does not notice if such an update is weakened.
+        """
+        trees = [node for _, node in self.step_statements if isinstance(node, ast.FunctionDef)]
+        attributes = [node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Attribute)]
+        read = {node.attr for node in attributes if isinstance(node.ctx, ast.Load)}
+        flags = {name for name in self.variables if isinstance(self.member(name)[0], Bool) and name not in read}
+        return flags | history_variables(type(self.model))
+
+    def updates_of(self, variable: str) -> list[CodeSlice]:
+        """Return the statements that write a variable, ordered by the names of their functions."""
+        writes: dict[FunctionType, list[ast.stmt]] = {}
+        for function, statement in self.find_statements(lambda _, node: variable in self._written(node)):
+            writes.setdefault(function, []).append(statement)
+        return [CodeSlice(function, tuple(writes[function])) for function in sorted(writes, key=lambda f: f.__name__)]
+
+    def find_statements(self, matches: Callable[[FunctionType, ast.stmt], bool]) -> list[tuple[FunctionType, ast.stmt]]:
+        """Return the simple statements of the steps that match, and the calls of helpers that only wrap them.
+
+        A helper such as `check(condition)` gets its meaning from its callers. One that changes the state does not.
+        """
+        simple = [
+            (function, node)
+            for function, node in self.step_statements
+            if not hasattr(node, "body") and not isinstance(node, ast.Match)
+        ]
+        selected = [pair for pair in simple if matches(*pair)]
+        for helper, _ in selected:  # the list grows
+            if not self._changes_state(helper):
+                selected += [pair for pair in simple if helper in self.callees(*pair) and pair not in selected]
+        return selected
+
+    def _find_callees(self, function: FunctionType, statement: ast.stmt) -> list[FunctionType]:
+        """Return the functions that a statement may call for their effect."""
+        match statement:
+            case ast.Expr(ast.Call(callee)):
+                return self.calls.callees(callee, function)
+        return []
+
+    def _may_change_state(self, function: FunctionType) -> bool:
+        trees = filter(None, map(self.tree, self.calls.reachable([function])))
+        return any(self._written(tree) - self.monitors for tree in trees)
+
+    def _find_written(self, root: ast.AST) -> set[str]:
+        return set(self.variables).intersection(map(written_variable, ast.walk(root)))
 
 
 def slice_function(tree: ast.FunctionDef, targets: Collection[ast.stmt]) -> ast.FunctionDef:
