@@ -9,8 +9,8 @@ from protocol_table import FOLDER, index_text
 from source_maps import readme_text
 
 from quorate.analyses.suite.baseline import read_baseline
-from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, property_fingerprints
-from quorate.analyses.suite.definitions.meaning import ModelSource
+from quorate.analyses.suite.definitions.catalog import property_fingerprints
+from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
@@ -85,11 +85,11 @@ def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
     records = {record.title: record for record in read_baseline(suite.lock).records.values()}
     assert records.keys() == checks.keys()
     for check in {check.model: check for check in checks.values()}.values():
-        source = ModelSource(check.load_instance())
+        source = StepSource(check.load_instance())
         recorded = {claim.subject for claim in records[check.label].claims}
         properties = property_fingerprints(source, [subject.name for subject in recorded])
         assert recorded
-        assert recorded <= {*properties.values(), *assertion_fingerprints(source)}
+        assert recorded <= {*properties.values(), *source.assertions()}
 
 
 @pytest.mark.slow

@@ -11,7 +11,7 @@ WRITERS = {
     "checker/quorate/analyses/disk_search/": "the locked folder of a stored search",
     "checker/quorate/analyses/mutation/mutant_task.py": "temporary copies of mutants",
     "checker/quorate/analyses/diff/tla/tlc.py": "a temporary TLC configuration",
-    "checker/quorate/analyses/suite/base_comparison.py": "a temporary copy of a committed baseline",
+    "checker/quorate/host/lazy_checkout.py": "temporary copies of committed files",
     "checker/quorate/smt/query_files.py": "files named by their content, in a folder without earlier queries",
     "reports/quorate_reports/cli/main.py": "the null device",
     "reports/quorate_reports/commands/suite/github.py": "the job summary, a file of GitHub's runner",

@@ -123,5 +123,5 @@ def test_partial_update_keeps_the_age_of_other_entries(quorate):
     quorate("test", "--workers", 1, "--update", "--only", "lock*")
     before = read_baseline(PROJECT / "quorate.lock").records
     after = read_baseline(Path("quorate.lock")).records
-    assert {name: replace(record, claims=None, variables=()) for name, record in after.items()} == before
+    assert {name: replace(record, claims=None, variables=(), code=None) for name, record in after.items()} == before
     assert all((record.claims is not None) == name.startswith("lock") for name, record in after.items())

@@ -11,7 +11,7 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
-AccessKind: TypeAlias = Literal["read", "list", "stat"]
+AccessKind: TypeAlias = Literal["read", "write", "list", "stat"]
 AccessListener: TypeAlias = Callable[[AccessKind, Path], None]
 
 AUDITED: dict[str, AccessKind] = {"open": "read", "os.listdir": "list", "os.scandir": "list"}
@@ -55,8 +55,8 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
     is_write = event == "open" and arguments[2] & (os.O_WRONLY | os.O_CREAT)
     # The import system lists every folder of the import path. A finder is the way to observe imports.
     is_import = event != "open" and "importlib._bootstrap" in sys._getframe(1).f_code.co_filename
-    if not is_write and not is_import:
-        _notify(AUDITED[event], "." if arguments[0] is None else arguments[0])
+    if not is_import:
+        _notify("write" if is_write else AUDITED[event], "." if arguments[0] is None else arguments[0])
 
 
 def _watched_stat(original: Callable[..., Any], path: Any, **options: Any) -> Any:

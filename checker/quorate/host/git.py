@@ -17,6 +17,12 @@ def repository_root(folder: Path) -> Path:
     return Path(_text(folder, "rev-parse", "--show-toplevel")).resolve()
 
 
+def superproject_root(root: Path) -> Path | None:
+    """Return the top of the repository that has this one as a submodule, or None."""
+    name = _text(root, "rev-parse", "--show-superproject-working-tree")
+    return Path(name).resolve() if name else None
+
+
 def find_commit(folder: Path, revision: str) -> str | None:
     """Return the short hash of a revision, or None if the repository does not have it."""
     options = ("--quiet", "--verify", "--short=7", "--end-of-options")

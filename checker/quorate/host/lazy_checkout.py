@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from quorate.data.errors import LoadError
+from quorate.host import git
 from quorate.host.file_access import AccessKind, unwatched, watching_files
 from quorate.host.revision import GitRevision
 
@@ -48,22 +49,30 @@ class LazyCheckout:
     def on_access(self, kind: AccessKind, path: Path) -> None:
         path = Path(os.path.normpath(path))
         if not path.is_relative_to(self.tree):
-            if kind == "read" and path.suffix not in (".py", ".pyc"):
+            if kind == "read":
                 self._refuse_new_data(path)
             return
         located = self.provide(path)
         if located is not None and kind == "list":
             for name in self.revision.names_in(located):
                 self.provide(path / name, with_content=False)
-        elif located is None and kind == "read" and self.original_of(path).is_file() and not path.exists():
+        elif located is None and not path.exists() and _is_ignored_file(self.original_of(path)):
             # Git has no old version of a generated or local file.
             path.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(self.original_of(path), path)
 
     def _refuse_new_data(self, path: Path) -> None:
-        if self.revision.locate(path) is not None and not path.is_dir() and not self.revision.is_unchanged(path):
+        if path.is_relative_to(Path(__file__).parents[1]):
+            # Quorate itself may be in the repository.
+            return
+        is_own = path.is_relative_to(self.revision.root) and path.is_file() and "site-packages" not in path.parts
+        if is_own and path.suffix != ".pyc" and not self.revision.is_unchanged(path) and not git.is_ignored(path):
             hint = "open it relative to the model, as in Path(__file__).with_name(...)"
             raise LoadError(f"the old version opens the working copy of {path.name}, which has changed", hint=hint)
+
+
+def _is_ignored_file(path: Path) -> bool:
+    return path.is_file() and git.is_ignored(path)
 
 
 @contextlib.contextmanager

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import difflib
 import functools
+import itertools
 import os
 import re
 from collections.abc import Iterator
@@ -43,6 +44,11 @@ class GitRevision:
         if commit is None:
             raise LoadError(f"the revision {revision} is missing from the git history; check its name, or fetch it")
         return cls(root, commit)
+
+    @functools.cached_property
+    def project_root(self) -> Path:
+        """The folder whose code belongs to the project. That of a submodule is its superproject."""
+        return git.superproject_root(self.root) or self.root
 
     def locate(self, path: Path) -> Path | None:
         """Return a path with its links resolved as in this commit, or None if the commit has nothing there."""
@@ -100,15 +106,16 @@ class GitRevision:
         options = ("-z", "--name-only", "--no-renames", "--diff-filter=D")
         names = git.run_git(owner.root, "diff-index", *options, owner.commit, "--", f"*{path.suffix}").split(b"\0")
         deleted = [owner.root / os.fsdecode(name) for name in names if name]
-        deleted.sort(key=lambda old: -len(set(old.parts) & set(path.parts)))
+        deleted.sort(key=lambda old: -_shared_ending(old, path))
         lines = path.read_bytes().splitlines()
 
         def similarity(old: Path) -> float:
             return difflib.SequenceMatcher(None, self.read(old).splitlines(), lines).quick_ratio()
 
-        for candidates in ([old for old in deleted if old.name == path.name], deleted):
-            best = max(candidates[:MAX_RENAME_CANDIDATES], key=similarity, default=None)
-            if best is not None and similarity(best) >= MIN_SIMILARITY:
+        # The path counts first, because an edit can make a file more similar to one of its siblings.
+        for _, candidates in itertools.groupby(deleted, lambda old: _shared_ending(old, path)):
+            best = max(itertools.islice(candidates, MAX_RENAME_CANDIDATES), key=similarity)
+            if similarity(best) >= MIN_SIMILARITY:
                 return best
         return None
 
@@ -151,3 +158,8 @@ class GitRevision:
                 raise LoadError(f"the submodule {folder.name} lacks the commit {entry[1][:7]}; fetch it there")
             self._submodules[folder] = GitRevision(folder, entry[1])
         return self._submodules[folder]
+
+
+def _shared_ending(first: Path, second: Path) -> int:
+    """Count the last components that two paths have in common."""
+    return sum(itertools.takewhile(bool, map(str.__eq__, reversed(first.parts), reversed(second.parts))))

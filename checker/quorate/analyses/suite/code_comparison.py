@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.claims import Fingerprinted, LostClaim, StepCode
@@ -52,10 +53,17 @@ class CodeComparison:
         checked = {step for new in assertions for step in new.steps if _action(step) in self.unchanged}
         affected = Counter(_action(step) for step in self._renamed_steps(old) if step not in checked)
         if not affected:
-            return None
+            # A detector can reach the assertion through a local or an enclosing condition.
+            actions = [action for action in self.old.actions if action.name in map(_action, old.steps)]
+            loss = self.detector_loss(
+                replace(old, variables=tuple(name for item in actions for name in item.variables))
+            )
+            return self.detector_loss(old) or (loss and replace(loss, kind="code changed"))
         # The claim is lost either way. The rest only chooses the most precise wording.
         namesakes = [new for new in assertions if _rule(new) == _rule(old)]
         successors = namesakes or [new for new in assertions if self._has_same_code(old, new)]
+        # An assertion without a message is named by its condition.
+        successors = successors or [new for new in assertions if new.steps == old.steps and "`" in old.name]
         missing = affected - Counter(_action(step) for new in successors for step in new.steps)
         if not successors or (missing and all(old.name.endswith(f" in {action}") for action in missing)):
             return LostClaim(self.check, "removed", old.name, "is no longer checked")

@@ -3,6 +3,7 @@
 A flag such as `saw_stale_read` never changes in a correct protocol, so deleting its update changes no state count.
 Every variable counts as a detector until seeded walks in the suite's searches have shown that it is ordinary state:
 each of its fields changes, and the code that may write it runs. A walk that misses something only adds detectors.
+A variable that only records, such as a high-water mark, is a detector even then.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ from quorate.execution.conditions import violated_constraint
 from quorate.execution.divergence.edited_lines import ran_lines
 from quorate.language.actions import Action
 from quorate.language.model import Model, iter_initial_states
+from quorate.language.networks import Network
 from quorate.language.state import State
 from quorate.language.types import MapValue, RecordValue
 
@@ -68,6 +70,7 @@ class DetectorFinder:
             variable
             for variable in outcome.code.detectors
             if not self._varies(model, variable.name)
+            or not (variable.name in source.inputs() or isinstance(model._declared[variable.name], Network))
             or any(dormant[action] & {variable.name, None} for action in variable.steps)
         ]
         return replace(outcome.code, detectors=tuple(detectors))
@@ -125,7 +128,7 @@ class DetectorFinder:
             # Lines do not show which branch of a conditional expression was taken.
             return written if any(isinstance(node, ast.IfExp) for node in ast.walk(statement.inlined)) else set()
         match statement.inlined:
-            case ast.Pass() | ast.Return(None) | ast.Continue() | ast.Break() | ast.Assert() | ast.Expr(ast.Constant()):
+            case ast.Pass() | ast.Assert() | ast.Expr(ast.Constant()):
                 return written
         return written or {None}
 

@@ -20,12 +20,13 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Violated
 from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
+from quorate.execution.divergence.needed_steps import is_same_fault
 from quorate.host import git
 from quorate.host.input import decode_text
 from quorate.host.revision import GitRevision
 from quorate.language.loading.finder import find_model, resolve_model_file, split_spec
 from quorate.language.loading.git_revisions import is_project_model, load_old_model
-from quorate.language.loading.snapshot import SourceSnapshot
+from quorate.language.loading.snapshot import SourceSnapshot, active_snapshot
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules
 
@@ -130,7 +131,12 @@ class PreviousVersions:
                 with_advice=False,
                 interrupted=interrupted,
             ).verdict
-            if isinstance(verdict, Violated) and violation_name(verdict.trace) == violation_name(trace):
+            old = verdict.trace if isinstance(verdict, Violated) else None
+            if (
+                old is not None
+                and violation_name(old) == violation_name(trace)
+                and is_same_fault(old.fault, trace.fault)
+            ):
                 divergence = replace(trace.divergence, summary=f"{sentence} {trace.divergence.summary}")
                 return replace(outcome, counterexample=replace(trace, divergence=divergence))
         return outcome
@@ -142,7 +148,12 @@ class PreviousVersions:
                 # A proof may find its counterexample at any size.
                 sizes = {name: str(value) for name, value in trace.parameters.items() if type(value) is int}
                 check = replace(check, parameters={**check.parameters, **sizes})
-            return with_divergence(trace, check.load_instance(), self.of(check))
+            refusals = (active_snapshot() or self.current).refusals
+            refusals.clear()
+            compared = with_divergence(trace, check.load_instance(), self.of(check))
+            if refusals:
+                raise UsageError(refusals[0])
+            return compared
         return replace(trace, divergence=VersionDivergence("unknown", f"{errors[0]}."))
 
     def _load(self, check: SuiteCheck, revision: GitRevision) -> Model:

@@ -34,7 +34,7 @@ from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
-from quorate.language.loading.snapshot import SourceSnapshot
+from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
 
 MAX_LOADS = 3
 
@@ -155,7 +155,7 @@ def _load_one_version(paths: Sequence[str | Path]) -> tuple[tuple[Suite, ...], S
 
 def _describe_changed_files(snapshot: SourceSnapshot) -> str | None:
     names = [path.name for path in snapshot.changed_files()]
-    return f"{join_names(names)} changed during the run" if names else None
+    return f"{join_names(names)} {CHANGED}" if names else None
 
 
 def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
@@ -234,10 +234,18 @@ class _SelectedRun:
     def _should_stop(self) -> bool:
         return self.interrupted() or self.is_stopping
 
+    def _change_behind(self, outcome: CheckOutcome) -> str | None:
+        """Name the changed files that may have caused a check's error."""
+        if outcome.error is None:
+            return None
+        # Only the check's own process knows the files that a model reads after it was loaded.
+        reported = (line for line in outcome.error.splitlines() if CHANGED in line)
+        return _describe_changed_files(self.snapshot) or next(reported, None)
+
     def _finish(self, outcome: CheckOutcome) -> CheckOutcome:
         if self.is_stopping:
             return skipped_outcome(outcome.check, "skipped after the first failure")
-        if outcome.error is not None and (change := _describe_changed_files(self.snapshot)):
+        if change := self._change_behind(outcome):
             # The snapshot cannot stand in for a deleted module or an edited data file.
             outcome = CheckOutcome(outcome.check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(change,))
         if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():

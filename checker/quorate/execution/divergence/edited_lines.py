@@ -12,7 +12,7 @@ import functools
 import linecache
 import re
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType
@@ -53,13 +53,21 @@ class _RanStatement:
 
 
 def find_edit(
-    run_old: Callable[[], object], run_new: Callable[[], object], models: tuple[Model, Model], *, at_end: bool
+    run_old: Callable[[], object],
+    run_new: Callable[[], object],
+    models: tuple[Model, Model],
+    *,
+    at_end: bool,
+    reads: Collection[str] = (),
 ) -> SourceEdit:
-    """Compare the code that two calls run. `at_end` prefers the last edits, which are nearest to a false guard."""
+    """Compare the code that two calls run. `at_end` prefers the last edits, which are nearest to a false guard.
+
+    Otherwise, if there are too many edits, those are preferred that mention a variable which the property `reads`.
+    """
     old, new = _ran_statements(run_old), _ran_statements(run_new)
     kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
-    removed = _most_telling(list(_edited_lines(old, new, is_old=True)))[kept]
-    added = _most_telling(list(_edited_lines(new, old, is_old=False)))[kept]
+    removed = _most_telling(list(_edited_lines(old, new, is_old=True)), () if at_end else reads)[kept]
+    added = _most_telling(list(_edited_lines(new, old, is_old=False)), () if at_end else reads)[kept]
     lines = tuple(
         EditedLine(Path(ran.path).name, number, _line_text(ran.path, number), side is removed)
         for side in (removed, added)
@@ -79,13 +87,16 @@ def find_edit(
     return SourceEdit(lines, next(iter(spans), None), functions)
 
 
-def _most_telling(lines: list[tuple[_RanStatement, int]]) -> list[tuple[_RanStatement, int]]:
+def _most_telling(lines: list[tuple[_RanStatement, int]], reads: Collection[str]) -> list[tuple[_RanStatement, int]]:
     """If there are too many lines, omit those that only assign a local."""
     effects = [
         (ran, number)
         for ran, number in lines
         if not (isinstance(ran.node, ast.Assign) and isinstance(ran.node.targets[0], ast.Name))
     ]
+    if len(effects) > MAX_LINES_PER_VERSION:
+        relevant = [line for line in effects if any(getattr(n, "attr", None) in reads for n in ast.walk(line[0].node))]
+        effects = relevant or effects
     return effects if effects and len(lines) > MAX_LINES_PER_VERSION else lines
 
 

@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 
 from quorate.data.errors import QuorateError
-from quorate.data.trace import Data, Trace
+from quorate.data.trace import Data, Fault, Trace
 from quorate.execution.conditions import condition_holds, violated_constraint
 from quorate.execution.divergence.translation import VersionTranslator
 from quorate.execution.divergence.versioned_step import VersionedStep
@@ -43,7 +43,8 @@ class MixedRun:
     def fails(self, new_steps: Collection[int], judge: VersionTranslator) -> bool:
         """Return True if the run can be taken, and then fails as the trace does. `judge` supplies the property."""
         with suppress(QuorateError):
-            states: list[StateData] = [{**self.trace.steps[0].state, **self.start.to_data()}]
+            first = self.trace.steps[0].state
+            states: list[StateData] = [{**first, **self.start.to_data(), **(first if 0 in new_steps else {})}]
             for number, step in enumerate(self.trace.steps[1:], start=1):
                 version = self.new if number in new_steps else self.old
                 after = next((item.state for item in self._take(version, number, states[-1]) if item.state), None)
@@ -65,7 +66,7 @@ class MixedRun:
         trace = self.trace
         if trace.fault is not None and trace.property is None:
             last = self._take(self.new if len(states) in new_steps else self.old, len(states), states[-1])
-            return any(step.fault is not None and step.fault.message == trace.fault.message for step in last)
+            return any(is_same_fault(step.fault, trace.fault) for step in last)
         if trace.kind == "deadlock":
             return not any(judge.model._interpreter.transitions(judge.state(states[-1])))
         if not self.old.model._meta.variables.keys() >= set(trace.reads):
@@ -89,6 +90,14 @@ class MixedRun:
         state = self.new.state(data)
         steps = self.new.model._interpreter.successors(state)
         return [(step.action, repr(step.arguments)) for step in steps if step.state != state]
+
+
+def is_same_fault(first: Fault | None, second: Fault | None) -> bool:
+    """Return True if the same code fails in the same way, or if neither is a fault."""
+    if first is None or second is None:
+        return first is second
+    identities = {(fault.kind, fault.message, fault.span and fault.span.text()) for fault in (first, second)}
+    return len(identities) == 1
 
 
 def find_property(model: Model, name: str | None) -> Property | None:

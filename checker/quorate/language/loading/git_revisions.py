@@ -104,6 +104,8 @@ def _redirect_imports(checkout: LazyCheckout) -> Iterator[None]:
         sys.path[:] = import_path
         sys.meta_path.remove(finder)
         for name in loaded:
+            if _is_copy(checkout, sys.modules[name]) and SOURCES_KEY in vars(sys.modules[name]):
+                vars(sys.modules[name])[SOURCES_KEY].is_detached = True
             # The model's own module is looked up by name later. That name derives from its file and cannot clash.
             if not name.startswith(MODULE_PREFIX) or not _is_copy(checkout, sys.modules[name]):
                 del sys.modules[name]
@@ -142,7 +144,7 @@ def _project_modules(revision: GitRevision) -> dict[str, ModuleType]:
 
 
 def _is_working_file(revision: GitRevision, origin: Path) -> bool:
-    return origin.is_relative_to(revision.root) and is_user_file(str(origin))
+    return origin.is_relative_to(revision.project_root) and is_user_file(str(origin))
 
 
 def _old_sources(revision: GitRevision, name: str, origin: Path) -> list[Path]:
@@ -157,8 +159,9 @@ def _old_sources(revision: GitRevision, name: str, origin: Path) -> list[Path]:
     for suffix in (f"{stem}.py", f"{stem}/__init__.py"):
         for file in revision.files_ending_in(suffix):
             folder = file.parents[suffix.count("/")]
-            is_identical = file.is_file() and file.read_bytes() == origin.read_bytes()
-            if not revision.locate(folder / "__init__.py") and (is_identical or _is_import_root(revision, folder)):
+            # A script can share its name with a library by chance, but hardly a package.
+            is_likely = "/" in suffix or (file.is_file() and file.read_bytes() == origin.read_bytes())
+            if not revision.locate(folder / "__init__.py") and (is_likely or _is_import_root(revision, folder)):
                 sources.append(file)
     return sources
 

@@ -15,6 +15,7 @@ from quorate.data.verdict import exit_code, worst_verdict
 from quorate.host import shell
 from quorate.language.loading.finder import find_function
 from quorate.language.loading.git_revisions import open_model
+from quorate.language.loading.snapshot import SourceSnapshot
 from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
@@ -32,6 +33,7 @@ def compare_models(options: DiffOptions, page: TextPage, errors: TextPage, inter
     limits = {**options.limits, "interrupted": interrupted}
     mapping = find_function(options.mapping) if options.mapping else None
     with ExitStack() as stack:
+        stack.enter_context(SourceSnapshot().in_use())
         specs = (options.old, options.new)
         old, new = instantiate_models([open_model(spec, options.faults) for spec in specs], options)
         builds = [stack.enter_context(ModelBuild(model)) for model in (old, new)]

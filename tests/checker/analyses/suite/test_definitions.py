@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
-from quorate.analyses.suite.definitions.catalog import assertion_fingerprints, bound_fingerprints, property_fingerprints
-from quorate.analyses.suite.definitions.meaning import ModelSource
+from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.observers import only_observes
+from quorate.analyses.suite.definitions.version_5 import Version5Source
 from quorate.language.loading.finder import find_model
 
 MODEL = """\
@@ -98,11 +98,11 @@ def load(tmp_path):
 
 
 def digests(model):
-    source = ModelSource(model())
+    source = Version5Source(model())
     properties = property_fingerprints(source, ["safe", "remembered"])
     return {
         **{name: subject.digest for name, subject in properties.items()},
-        "assertions": {subject.digest for subject in assertion_fingerprints(source)},
+        "assertions": {subject.digest for subject in source.assertions()},
         "bounds": {subject.digest for subject in bound_fingerprints(source)},
     }
 
@@ -132,8 +132,8 @@ def test_edit_changes_exactly_the_fingerprints_that_depend_on_it(old, new, chang
 
 @pytest.mark.slow
 def test_fingerprint_does_not_depend_on_the_hash_seed(tmp_path):
-    imports = "from quorate.analyses.suite.definitions.meaning import ModelSource"
-    (tmp_path / "script.py").write_text(f"{MODEL}\n{imports}\nprint(ModelSource(Base()).fingerprint('', Base.safe))")
+    imports = "from quorate.analyses.suite.definitions.version_5 import Version5Source"
+    (tmp_path / "script.py").write_text(f"{MODEL}\n{imports}\nprint(Version5Source(Base()).fingerprint('', Base.safe))")
     command = [sys.executable, tmp_path / "script.py"]
     assert len({subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": seed}) for seed in "123"}) == 1
 

@@ -56,7 +56,8 @@ def run(increment, header=CHOICES, **options):
 
 def test_a_run_that_only_departs_is_verified_with_exit_code_10(quorate):
     result = run(3)
-    assert (result.answer, result.exit_code, result.lost_claims) == ("verified", 10, ())
+    assert (result.answer, result.exit_code) == ("verified", 10)
+    assert {loss.kind for loss in result.lost_claims} == {"code changed"}
     assert [departure.rule for _, departure in result.departures] == ["one at a time", "tidy"]
     assert 'Verified, but departs from the rules "one at a time" and "tidy"' in str(result)
     for form in ("json", "junit", "markdown", "github"):
@@ -93,7 +94,7 @@ def test_only_a_waiver_accepts_a_departure():
     assert run(2, update=True).exit_code == 10
     assert Path("quorate.lock").read_text() == baseline
     waiver = CHOICES + 'waived = ["one at a time"]\n'
-    assert list(map(str, run(2, waiver).lost_claims)) == ["the assertion 'one at a time' in step is no longer checked"]
+    assert list(map(str, run(1, waiver).lost_claims)) == ["the assertion 'one at a time' in step is no longer checked"]
     run(2, waiver, update=True).assert_verified()
     assert "Waived: one at a time" in str(run(2, waiver).assert_verified())
     assert run(2).exit_code == 10

@@ -186,7 +186,7 @@ def test_edit_that_changes_no_state_or_step_passes(run_suite, old, new):
     Path("quorate.toml").write_text(SEARCH.replace('"2..4"', "3"))
     edit("require\n", "require, within\n")
     # This bound prunes steps before and after the edit, so the verdict stays the same.
-    edit("self.inside[g] = False", "within(self.guests < 3)\n        self.inside[g] = False")
+    edit("    @invariant", "    @action\n    def wait(self):\n        within(self.guests < 3)\n\n    @invariant")
     run_suite("--update")
     baseline = Path("quorate.lock").read_text()
     edit(old, new)

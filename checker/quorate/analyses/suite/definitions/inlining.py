@@ -58,7 +58,7 @@ def is_plain(tree: ast.FunctionDef) -> bool:
     return not any(isinstance(node, OPAQUE) for node in tree_nodes(tree)[1:])
 
 
-class EffectAnalysis:
+class PurityTest:
     """A test for code that may write, assert, or end a step."""
 
     def __init__(self, calls: CallGraph) -> None:
@@ -83,10 +83,10 @@ def _is_effect(node: ast.AST) -> bool:
     return is_call or isinstance(node, ast.Assert | ast.Raise) or own_write(node) is not None
 
 
-class HelperInliner:
+class CallExpander:
     """The inliner of one function. Every local gets a unique name, and `scope` has the value of every global."""
 
-    def __init__(self, function: FunctionType, effects: EffectAnalysis) -> None:
+    def __init__(self, function: FunctionType, effects: PurityTest) -> None:
         self.function = function
         self.effects = effects
         self.scope: dict[str, Any] = {}
@@ -99,7 +99,9 @@ class HelperInliner:
     def inline(self, tree: ast.FunctionDef) -> ast.FunctionDef:
         parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
         result = copy.copy(tree)
-        body = self._renamed_body(self.function, tree, {name: ast.Name(name) for name in parameters})
+        given = {name: ast.Name(name) for name in parameters}
+        body = self._renamed_body(self.function, tree, given)
+        result.args = self._rename(tree.args, self.function, given)
         result.body = self._block(body, is_last=True)
         return result
 
@@ -185,7 +187,7 @@ class HelperInliner:
             body = self._bind(helper, tree, arguments)
         elif returns != tree.body[-1:] or returns[0].value is None:
             return None
-        elif result_local := _result_local(statement, returns[0], helper, arguments):
+        elif result_local := _result_local(statement, returns[0], SourceFunction(helper, tree, ""), arguments):
             body = self._bind(helper, tree, arguments, result_local)[:-1]
         else:
             *body, last = self._bind(helper, tree, arguments)
@@ -232,7 +234,11 @@ class HelperInliner:
         parameters = [node.arg for node in (*tree.args.posonlyargs, *tree.args.args, *tree.args.kwonlyargs)]
         arguments = dict(zip(parameters, positional, strict=False))
         arguments |= {keyword.arg or "": keyword.value for keyword in call.keywords}
-        is_exact = arguments.keys() == set(parameters) and len(parameters) == len(positional) + len(call.keywords)
+        is_exact = len(arguments) == len(positional) + len(call.keywords)
+        for parameter, default in zip(reversed(tree.args.args), reversed(tree.args.defaults), strict=False):
+            if isinstance(default, ast.Constant):
+                arguments.setdefault(parameter.arg, default)
+        is_exact &= arguments.keys() == set(parameters)
         return (helper, tree, arguments) if is_exact else None
 
     def _bind(
@@ -258,22 +264,41 @@ class HelperInliner:
     def _keeps_value(self, helper: FunctionType, tree: ast.FunctionDef, parameter: str, value: ast.expr) -> bool:
         """Return True if an argument has the same value wherever a helper reads its parameter."""
         match value:
+            case ast.GeneratorExp() | ast.Call(ast.Name("map" | "filter" | "zip" | "enumerate" | "reversed" | "iter")):
+                # A second read would find it exhausted.
+                return False
             case ast.Attribute(ast.Name(owner), field) if owner != MODEL:
-                # A field of a local, such as `m.src`, changes only by an assignment to a field of that name.
-                attributes = (node for _, node in self.effects.calls.nodes([helper]) if isinstance(node, ast.Attribute))
-                if not any(node.attr == field and isinstance(node.ctx, ast.Store) for node in attributes):
+                # A field of a local, such as `m.src`, changes only by a write through a field of that name.
+                writes = filter(None, (own_write(node) for _, node in self.effects.calls.nodes([helper])))
+                if not any(field in _fields_on_path(write.place) for write in writes):
                     return not self.effects.calls.callees(value, helper)
         body = list(tree.body)
-        while body and not any(isinstance(node, ast.Name) and node.id == parameter for node in ast.walk(body[-1])):
+        while body and not _reads(body[-1], parameter):
             body.pop()
         # A simple statement evaluates its operands before it has its effect.
         earlier: list[ast.AST] = [*body]
         match body[-1:]:
             case [ast.Assign(value=operand) | ast.AugAssign(value=operand) | ast.Assert(operand)]:
                 earlier[-1] = operand
+            case [ast.For(iter=head) | ast.If(head) as last] if _reads(last, parameter) == _reads(head, parameter):
+                earlier[-1] = head
             case [ast.Expr(ast.Call(_, operands, keywords))]:
                 earlier[-1:] = [*operands, *keywords]
         return all(self.effects.is_pure(node, helper, helper.__globals__) for node in earlier)
+
+
+def _reads(root: ast.AST, name: str) -> int:
+    return sum(isinstance(node, ast.Name) and node.id == name for node in ast.walk(root))
+
+
+def _fields_on_path(place: ast.expr) -> list[str]:
+    """Return the record fields on the way to a place: `log` for `self.servers[s].log[0]`."""
+    fields = []
+    while isinstance(place, ast.Attribute | ast.Subscript):
+        if isinstance(place, ast.Attribute) and getattr(place.value, "id", None) != MODEL:
+            fields.append(place.attr)
+        place = place.value
+    return fields
 
 
 def bound_names(node: ast.AST) -> list[str]:
@@ -286,11 +311,11 @@ def bound_names(node: ast.AST) -> list[str]:
 
 
 def _result_local(
-    statement: ast.stmt, result: ast.Return, helper: FunctionType, arguments: Mapping[str, ast.expr]
+    statement: ast.stmt, result: ast.Return, helper: SourceFunction, arguments: Mapping[str, ast.expr]
 ) -> dict[str, ast.expr]:
     """For `x = helper()`, map the local that the helper returns to `x`, unless an argument reads `x`."""
     read = {node.id for value in arguments.values() for node in ast.walk(value) if isinstance(node, ast.Name)}
-    own = {*helper.__code__.co_varnames, *helper.__code__.co_cellvars} - arguments.keys()
+    own = set(helper.local_names) - arguments.keys()
     match statement, result.value:
         case ast.Assign([ast.Name() as target]), ast.Name(name) if name in own and target.id not in read:
             return {name: target}

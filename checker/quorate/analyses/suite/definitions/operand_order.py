@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import copy
+import functools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -36,8 +37,10 @@ class OperandSorter:
         self._ranks: dict[str, str] = {}
         """A sort key for each local that does not depend on its name."""
         self._assigned: dict[str, list[ast.expr | None]] = {}
+        self._arguments: Mapping[str, Any] = {}
 
     def rewrite(self, tree: ast.FunctionDef) -> ast.FunctionDef:
+        self._arguments = getattr(self.members.get(tree.name), "arguments", {})
         values = {node.targets[0]: node.value for node in ast.walk(tree) if isinstance(node, ast.Assign)}
         for name, node in _bindings(tree):
             self._ranks.setdefault(name, f"{len(self._ranks):04}")
@@ -57,7 +60,8 @@ class OperandSorter:
             case ast.Compare(left, [operator], [right]) if type(operator) in MIRRORED and self.is_pure(node):
                 return ast.Compare(right, [MIRRORED[type(operator)]()], [left])
             case ast.BinOp(left, operator, right) if self._commutes(operator, left, right):
-                node.left, node.right = self._in_order([left, right])
+                operands = self._in_order(list(_chain(node, type(operator))))
+                return functools.reduce(lambda first, second: ast.BinOp(first, operator, second), operands)
             case ast.BoolOp(_, values) if is_test or self._type(node) is bool:
                 node.values = self._in_order(values)
             case ast.Call(ast.Name("min" | "max"), values, []) if int in map(self._type, values):
@@ -112,6 +116,8 @@ class OperandSorter:
                 return RESULT_TYPES.get(name)
             case ast.BinOp(left, ast.Add() | ast.Sub(), right):
                 return int if int in (self._type(left, seen), self._type(right, seen)) else None
+            case ast.Name(name) if name in self._arguments and self._assigned.get(name) == [None]:
+                return _python_type(self._arguments[name])
             case ast.Name(name) if name not in seen:
                 types = {self._type(value, (*seen, name)) for value in self._assigned.get(name, ())}
             case _:
@@ -130,6 +136,15 @@ class OperandSorter:
             case ast.Subscript(owner):
                 return [kind.value_type if isinstance(kind, Map) else None for kind in self._declarations(owner)]
         return []
+
+
+def _chain(node: ast.expr, operator: type) -> Iterator[ast.expr]:
+    """Yield the operands of `a + b + c`."""
+    if isinstance(node, ast.BinOp) and isinstance(node.op, operator):
+        yield from _chain(node.left, operator)
+        yield from _chain(node.right, operator)
+    else:
+        yield node
 
 
 def _python_type(declared: Any) -> type | None:

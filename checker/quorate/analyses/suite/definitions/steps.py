@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import copy
 import functools
+import operator
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from types import FunctionType
@@ -16,11 +17,12 @@ from typing import Any
 
 from quorate.analyses.suite.claims import Fingerprinted, StepCode
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
-from quorate.analyses.suite.definitions.inlining import MODEL, EffectAnalysis, HelperInliner, is_plain, origin_of
+from quorate.analyses.suite.definitions.inlining import MODEL, CallExpander, PurityTest, is_plain, origin_of
 from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
 from quorate.analyses.suite.definitions.operand_order import OperandSorter
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.language.actions import Action, ActionDeclaration, require, within
+from quorate.language.call_graph import is_library_function
 from quorate.language.model import Model
 from quorate.language.source.writes import own_write, written_variable
 
@@ -40,11 +42,12 @@ class StepSource(ModelSource):
 
     def __init__(self, model: Model) -> None:
         super().__init__(model)
-        self._effects = EffectAnalysis(self.calls)
+        self._effects = PurityTest(self.calls)
         self._members = {name: member for cls in reversed(self.classes) for name, member in vars(cls).items()}
         self._normal_form = functools.cache(self._normalize)
         self._prefixes = functools.cache(self._find_prefixes)
         self.statements = functools.cache(self._find_statements)
+        self.inputs = functools.cache(self._find_inputs)
         self.step_code = functools.cache(self._describe_steps)
 
     def _normalize(self, function: FunctionType) -> tuple[ast.FunctionDef, Mapping[str, Any] | None]:
@@ -52,7 +55,7 @@ class StepSource(ModelSource):
         assert tree is not None
         if not is_plain(tree):
             return tree, None
-        inliner = HelperInliner(function, self._effects)
+        inliner = CallExpander(function, self._effects)
         sorter = OperandSorter(self._members, self.variables, inliner.is_pure)
         return sorter.rewrite(inliner.inline(tree)), inliner.scope
 
@@ -75,6 +78,14 @@ class StepSource(ModelSource):
                     statements.append(StepStatement(*origin_of(node, root), root, node))
         return statements
 
+    def hidden_code(self, value: Any) -> list[Any]:
+        if isinstance(value, operator.attrgetter | operator.itemgetter):
+            return [repr(value)]
+        classes = (value if isinstance(value, type) else type(value)).__mro__
+        special = [(name, member) for cls in classes for name, member in vars(cls).items() if name.startswith("__")]
+        functions = [(name, member) for name, member in special if isinstance(member, FunctionType)]
+        return [(name, member) for name, member in functions if not is_library_function(member) and self.tree(member)]
+
     # -- actions and the variables that they write
 
     def _describe_steps(self) -> StepCode:
@@ -91,7 +102,8 @@ class StepSource(ModelSource):
             replace(self.fingerprint(name, self.member(name)[0].init), steps=tuple(names))
             for name, names in writers.items()
         ]
-        return StepCode(tuple(actions), tuple(detectors))
+        initial_values = self.fingerprint("init=", [self.member(name)[0].init for name in self.variables])
+        return StepCode((*actions, initial_values), tuple(detectors))
 
     def _mentions(self, action: Action, code: Fingerprinted, variable: str) -> bool:
         roots = {statement.root for statement in self.statements(action.body)}
@@ -114,6 +126,11 @@ class StepSource(ModelSource):
                 written.add(None)
         return written
 
+    def _find_inputs(self) -> set[str]:
+        """Return the names that a step reads for another purpose than an assertion or their own update."""
+        roots = {item.root for action in self.model._meta.actions for item in self.statements(action.body)}
+        return {name for root in roots for node in self._normal_form(root)[0].body for name in _inputs_of(node)}
+
     def _callees(self, function: FunctionType, node: ast.AST) -> list[FunctionType]:
         match node:
             case ast.Expr(ast.Call(callee)):
@@ -126,7 +143,9 @@ class StepSource(ModelSource):
         """Return each assertion, with the `steps` "advance/0" if it is the first one of the action `advance`."""
         by_source: dict[ast.stmt, Fingerprinted] = {}
         for action in self.model._meta.actions:
-            assertions = [item for item in self.statements(action.body) if isinstance(item.inlined, ast.Assert)]
+            assertions = [
+                item for item in self.statements(action.body) if isinstance(item.inlined, ast.Assert | ast.Raise)
+            ]
             for number, item in enumerate(assertions):
                 known = by_source.get(item.written) or self.fingerprint(
                     assertion_name(item.function, item.written), CodeSlice(item.root, (item.inlined,))
@@ -165,3 +184,18 @@ class StepSource(ModelSource):
         ordered = sorted(steps, key=lambda step: step[1])
         fingerprint = self.fingerprint(name, (strength, [step[1:] for step in ordered]))
         return replace(fingerprint, steps=tuple(step[0] for step in ordered))
+
+
+def _inputs_of(statement: ast.AST) -> set[str]:
+    """Return the attributes on which a statement's effect on other variables may depend."""
+    inner = [node for node in ast.walk(statement) if isinstance(node, ast.stmt) and not hasattr(node, "body")]
+    effects = [node for node in inner if not isinstance(node, ast.Assert | ast.Raise | ast.Pass)]
+    targets = {next(filter(None, map(written_variable, ast.walk(node))), None) for node in effects}
+    inputs: set[str] = set()
+    for child in ast.iter_child_nodes(statement) if targets else ():
+        if isinstance(child, ast.stmt | ast.match_case):
+            inputs |= _inputs_of(child)
+        else:
+            read = {node.attr for node in ast.walk(child) if isinstance(node, ast.Attribute)}
+            inputs |= {name for name in read if targets != {name}}
+    return inputs
