@@ -69,8 +69,8 @@ class Project:
 
     def seconds_to_verify(self, *, changes_behavior: bool = False) -> float:
         _, status, usage = os.wait4(self.start().pid, 0)
-        # A verified change differs from the baseline.
-        if os.waitstatus_to_exitcode(status) != (Exit.VACUOUS if changes_behavior else Exit.HOLDS):
+        # A verified change differs from the baseline. So may a refactoring of an action that has assertions.
+        if os.waitstatus_to_exitcode(status) != Exit.VACUOUS and (changes_behavior or status != 0):
             sys.exit(self.output.read_text())
         return usage.ru_utime + usage.ru_stime
 

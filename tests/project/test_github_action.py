@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.data.errors import Exit
+from quorate.data.errors import Exit, Span
+from quorate_reports.formats.github import annotation
 
 yaml = pytest.importorskip("yaml")
 
@@ -24,9 +25,9 @@ def run_action(repository, tmp_path, monkeypatch):
     assert "GITHUB_ACTION_PATH" in install["run"]
     monkeypatch.chdir(tmp_path)
 
-    def run(receipts, base="", merge=""):
+    def run(receipts, base="", merge="", suite=""):
         summary = tmp_path / "summary.md"
-        inputs = {"SUITE": "", "RECEIPTS": receipts, "BASE": base, "MERGE": merge}
+        inputs = {"SUITE": suite, "RECEIPTS": receipts, "BASE": base, "MERGE": merge}
         assert {*inputs, "XDG_CACHE_HOME"} == check["env"].keys()
         path = os.pathsep.join([str(tmp_path / "bin"), str(Path(sys.executable).parent), os.environ["PATH"]])
         done = subprocess.run(
@@ -151,3 +152,24 @@ def test_sections_beyond_the_size_limit_go_to_the_log(run_action):
     assert "```" not in markdown
     assert markdown.endswith("in the log: 2.\n")
     assert "end c.py" in done.stdout
+
+
+def test_a_checkout_may_be_in_a_subfolder(run_action, tmp_path, monkeypatch):
+    git("init", "origin")
+    for message in ("base", "head"):
+        git("-C", "origin", "commit", "--allow-empty", "-m", message)
+    base = git("-C", "origin", "rev-parse", "HEAD~1")
+    git("clone", "--depth=1", (tmp_path / "origin").as_uri(), "app")
+    install_fake_quorate("")
+    run_action("", base=base, suite="app")
+    assert git("-C", "app", "cat-file", "-t", base) == "commit"
+
+    Path("app/m.py").touch()
+    monkeypatch.setenv("GITHUB_WORKSPACE", str(tmp_path))
+    assert annotation("error", "", title="", span=Span("app/m.py", 1, 0, 1, 0)).startswith("::error file=m.py,")
+
+
+def test_a_long_annotation_keeps_its_start_and_its_end():
+    message = annotation("error", "first" + "%\n" * 5000 + "last", title="").split("::")[-1]
+    assert (message[:5], message[-4:]) == ("first", "last")
+    assert len(message) <= 4096

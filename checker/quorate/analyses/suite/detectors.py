@@ -115,9 +115,12 @@ class DetectorFinder:
 
     def _varies(self, model: Model, name: str) -> bool:
         """Return True if each field of a variable has changed, and has had every value if it is an enum."""
+        if name not in model._meta.variables:
+            # A search omits history variables.
+            return False
         variable = id(model._declared[name])
         fields = self._values[variable]
-        is_complete = all(len(members) == len(type(member)) for members in fields.values() for member in members)
+        is_complete = all(len(members) == len(member.__class__) for members in fields.values() for member in members)
         return bool(fields) and is_complete and all((variable, path) in self._changed for path in fields)
 
     def _hides(self, source: StepSource, statement: StepStatement) -> set[str | None]:

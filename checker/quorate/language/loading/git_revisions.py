@@ -62,8 +62,8 @@ def load_old_model(revision: GitRevision, spec: str, faults: FaultBudgets | None
         except LoadError as error:
             # The temporary path no longer exists when the user reads the message.
             labels = f"{checkout.tree}{os.sep}", f"{revision.commit}:"
-            hint = error.hint and error.hint.replace(*labels)
-            raise LoadError(error.message.replace(*labels), hint=hint, diagnostics=error.diagnostics) from None
+            advice = error.hint and error.hint.replace(*labels)
+            raise LoadError(error.message.replace(*labels), hint=advice, diagnostics=error.diagnostics) from None
 
 
 def is_project_model(revision: GitRevision, model: type) -> bool:

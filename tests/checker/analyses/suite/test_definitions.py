@@ -9,6 +9,7 @@ import pytest
 
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.observers import only_observes
+from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.definitions.version_5 import Version5Source
 from quorate.language.loading.finder import find_model
 
@@ -97,8 +98,8 @@ def load(tmp_path):
     return load_edited
 
 
-def digests(model):
-    source = Version5Source(model())
+def digests(model, reader=Version5Source):
+    source = reader(model())
     properties = property_fingerprints(source, ["safe", "remembered"])
     return {
         **{name: subject.digest for name, subject in properties.items()},
@@ -129,11 +130,17 @@ def test_edit_changes_exactly_the_fingerprints_that_depend_on_it(old, new, chang
     after = digests(load(old, new))
     assert [name for name in before if before[name] != after[name]] == changed
 
+    # Version 6 compares the updates of a detector as part of their action.
+    is_update = old in ("note(self.count)", "count > 4")
+    before = digests(load(), StepSource)
+    after = digests(load(old, new), StepSource)
+    assert [name for name in before if before[name] != after[name]] == ([] if is_update else changed)
+
 
 @pytest.mark.slow
 def test_fingerprint_does_not_depend_on_the_hash_seed(tmp_path):
-    imports = "from quorate.analyses.suite.definitions.version_5 import Version5Source"
-    (tmp_path / "script.py").write_text(f"{MODEL}\n{imports}\nprint(Version5Source(Base()).fingerprint('', Base.safe))")
+    imports = "from quorate.analyses.suite.definitions.steps import StepSource"
+    (tmp_path / "script.py").write_text(f"{MODEL}\n{imports}\nprint(StepSource(Base()).fingerprint('', Base.safe))")
     command = [sys.executable, tmp_path / "script.py"]
     assert len({subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": seed}) for seed in "123"}) == 1
 

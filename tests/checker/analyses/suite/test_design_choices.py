@@ -111,3 +111,22 @@ def test_only_a_waiver_accepts_a_departure():
 def test_invalid_marks_are_refused(header, message):
     with pytest.raises(UsageError, match=message):
         run(1, header + "\n")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "member",
+    [
+        "@process\n    def run(self):\n        yield 'look'\n        assert self.n < 2, 'few'",
+        "@staticmethod\n    def f(n):\n        assert n < 2, 'few'\n"
+        "    @action\n    def g(self):\n        self.f(self.n)",
+    ],
+    ids=["process", "static method"],
+)
+@pytest.mark.parametrize("model", ["Counter", "Checked"])
+def test_a_rule_can_be_waived_in_any_member(member, model):
+    Path("m.py").write_text(MODEL.replace("@action", f"{member}\n    @action"))
+    for waiver, departures in (("", 1), ('waived = ["few"]\n', 0)):
+        Path("quorate.toml").write_text('design_choices = ["few"]\n' + waiver + CHECK.replace("Checked", model))
+        result = run_suite(workers=1)
+        assert (result.answer, len(result.departures)) == ("verified", departures)

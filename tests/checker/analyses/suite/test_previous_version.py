@@ -1,6 +1,9 @@
 """A run points at the edit since the previous version, and reports what changed since `--base`."""
 
 import json
+import os
+import shutil
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -9,7 +12,9 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate import run_suite
+from quorate.analyses.suite.run import SuiteObserver
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
+from quorate.host.revision import GitRevision
 
 MODEL = """\
 from quorate import *
@@ -224,3 +229,147 @@ def test_github_gets_at_most_ten_errors(quorate):
     out = quorate("test", "--format", "github", "--workers", "1").out
     assert out.count("\n::error ") == 10
     assert "title=3 more errors" in out
+
+
+class Saving(SuiteObserver):
+    def __init__(self, name, text):
+        self.on_start = lambda _: Path(name).write_text(text)
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("workers", [1, 2])
+def test_a_run_checks_the_version_at_its_start(workers):
+    Path("quorate.toml").write_text(f'{SUITE}{SUITE}properties = ["small"]')
+    result = run_suite(workers=workers, fresh=True, observer=Saving("m.py", MODEL.replace("n < 3", "n < 6")))
+    assert result.answer == "verified"
+    assert "m.py changed during the run" in result.notes[-1]
+    assert run_suite(workers=1).answer == "broken"
+
+
+@pytest.mark.slow
+def test_a_data_file_that_changes_before_a_worker_reads_it_leaves_the_run_undecided():
+    Path("quorate.toml").write_text(f'{SUITE}{SUITE}properties = ["small"]')
+    Path("top.txt").write_text("3")
+    edit("class Counter", "from pathlib import Path\nTOP = Path('top.txt').read_text()\nclass Counter")
+    before = Path("quorate.lock").read_text()
+    result = run_suite(workers=2, fresh=True, update=True, observer=Saving("top.txt", "4"))
+    assert (result.answer, Path("quorate.lock").read_text()) == ("undecided", before)
+    assert result.outcomes[0].problems == ("top.txt changed during the run",)
+
+
+@pytest.mark.slow
+def test_only_the_needed_files_are_read_also_after_a_move(monkeypatch):
+    Path("unrelated.py").write_text("unrelated = 1")
+    accept()
+    monkeypatch.chdir("..")
+    Path("specs").rename("moved")
+    monkeypatch.chdir("moved")
+    edit("n < 3", "n < 6")
+    names = set()
+    read = GitRevision.read
+    monkeypatch.setattr(GitRevision, "read", lambda self, path: names.add(path.name) or read(self, path))
+    assert counterexample().divergence.kind == "new step"
+    assert names == {"m.py", "quorate.lock"}
+
+
+@pytest.mark.slow
+def test_an_installed_model_is_compared_with_its_committed_source(tmp_path, monkeypatch):
+    package = Path("../src/old_counters")
+    package.mkdir(parents=True)
+    (package / "__init__.py").write_text("")
+    (package / "counter.py").write_text(MODEL)
+    git("add", "..")
+    git("commit", "-m", "Add a package")
+    (package / "counter.py").write_text(MODEL.replace("n < 3", "n < 6"))
+    shutil.copytree(package, tmp_path / "site-packages/old_counters")
+    monkeypatch.syspath_prepend(tmp_path / "site-packages")
+    Path("quorate.toml").write_text(SUITE.replace("m.py", "old_counters.counter"))
+    assert run_suite(workers=1, base="HEAD").outcomes[0].counterexample.divergence.kind == "new step"
+
+
+@pytest.mark.slow
+def test_the_old_version_follows_a_submodule(tmp_path, monkeypatch):
+    git("init", tmp_path / "top")
+    monkeypatch.chdir(tmp_path / "top")
+    git("-c", "protocol.file.allow=always", "submodule", "add", tmp_path / "repository", "lib")
+    Path("quorate.toml").write_text(SUITE.replace("m.py", "lib/specs/m.py"))
+    accept()
+    Path("lib/specs/m.py").write_text(MODEL.replace("n < 3", "n < 6"))
+    git("-C", "lib", "commit", "-am", "Edit")
+    assert counterexample().divergence.kind == "new step"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("folder", "kind"), [("Path()", "new step"), ("Path(r'{}')", "unknown")])
+def test_the_old_version_does_not_see_a_new_data_file(folder, kind):
+    total = f"3 + sum(int(path.read_text()) for path in {folder.format(Path.cwd())}.glob('*.txt'))"
+    edit("class Counter", f"from pathlib import Path\nTOP = {total}\nclass Counter")
+    edit("n < 3", "n < TOP")
+    accept()
+    Path("more.txt").write_text("3")
+    edit("TOP", "LIMIT")
+    assert counterexample().divergence.kind == kind
+
+
+@pytest.mark.slow
+def test_sigterm_leaves_no_copy(tmp_path):
+    edit("class Counter", "import signal\nsignal.raise_signal(signal.SIGTERM)\nclass Counter")
+    git("commit", "-am", "Terminate while loading")
+    (tmp_path / "temporary").mkdir()
+    command = [sys.executable, "-m", "quorate", "diff", "HEAD:m.py", "m.py"]
+    process = subprocess.run(command, env=os.environ | {"TMPDIR": str(tmp_path / "temporary")}, check=False)
+    assert (process.returncode, list((tmp_path / "temporary").iterdir())) == (-signal.SIGTERM, [])
+
+
+def test_the_error_of_git_reaches_junit(quorate):
+    Path("../.git/config").write_text("[")
+    [suite] = ElementTree.fromstring(quorate("test", "--base", "v1", "--format", "junit").out)
+    assert ".git/config" in suite.find("system-out").text
+
+
+@pytest.mark.slow
+def test_base_notices_a_redirected_step_that_keeps_the_counts():
+    edit("n == 1)\n        self.n = 3", "n == 3)\n        self.n = 0")
+    accept()
+    edit("n = 0", "n = 1")
+    result = run_suite(workers=1, base="HEAD")
+    assert (result.exit_code, len(result.base.changed)) == (0, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "harmless",
+    [
+        {"self.n += 1": "self.n += 1\n        self.is_busy = True"},
+        {"Bool(init=False)": "Bool(init=True)"},
+        {"(a=Bool()": "(a=Bool(), b=Bool()", "(a=True": "(a=True, b=True"},
+        {"(a=True": "(a=False"},
+    ],
+    ids=["write", "initial value", "new field", "value of a field"],
+)
+def test_a_harmless_change_is_not_the_new_step(harmless):
+    edit(
+        "    n =",
+        "    top = 3\n    Go = Message(a=Bool())\n    net = Network(Go)\n    is_busy = Bool(init=False)\n    n =",
+    )
+    edit("self.n += 1", "self.n += 1\n        self.net.send(self.Go(a=True))")
+    edit("@action\n    def jump(self)", "@receive(Go)\n    def jump(self, m)")
+    edit("self.n = 3", "goal = self.top\n        self.n = goal")
+    accept()
+    for old, new in {**harmless, "goal": "target", "top = 3": "top = 7"}.items():
+        edit(old, new)
+    divergence = counterexample().divergence
+    assert (divergence.steps, [line.text for line in divergence.lines]) == ((2,), ["top = 3", "top = 7"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("old", "new", "steps"), [("n += 1", "n = 1 + self.n", ()), ("n = 3", "n = 7", (2,))])
+def test_an_old_violation_is_reported_as_old(old, new, steps):
+    edit("    n =", "    top = Param(3)\n    n =")
+    edit("n < 3", "n < self.top")
+    accept()
+    Path("quorate.toml").write_text(SUITE + "parameters = { top = 6 }")
+    edit(old, new)
+    divergence = counterexample().divergence
+    assert "has this violation too" in divergence.summary
+    assert divergence.steps == steps

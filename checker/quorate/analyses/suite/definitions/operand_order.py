@@ -57,8 +57,8 @@ class OperandSorter:
         match node:
             case ast.Compare(left, [ast.Eq() | ast.NotEq()], [right]):
                 node.left, *node.comparators = self._in_order([left, right])
-            case ast.Compare(left, [operator], [right]) if type(operator) in MIRRORED and self.is_pure(node):
-                return ast.Compare(right, [MIRRORED[type(operator)]()], [left])
+            case ast.Compare(left, [relation], [right]) if type(relation) in MIRRORED and self.is_pure(node):
+                return ast.Compare(right, [MIRRORED[type(relation)]()], [left])
             case ast.BinOp(left, operator, right) if self._commutes(operator, left, right):
                 operands = self._in_order(list(_chain(node, type(operator))))
                 return functools.reduce(lambda first, second: ast.BinOp(first, operator, second), operands)
