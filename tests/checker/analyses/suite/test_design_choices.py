@@ -118,8 +118,10 @@ def test_invalid_marks_are_refused(header, message):
     "member",
     [
         "@process\n    def run(self):\n        yield 'look'\n        assert self.n < 2, 'few'",
-        "@staticmethod\n    def f(n):\n        assert n < 2, 'few'\n"
-        "    @action\n    def g(self):\n        self.f(self.n)",
+        (
+            "@staticmethod\n    def f(n):\n        assert n < 2, 'few'\n"
+            "    @action\n    def g(self):\n        self.f(self.n)"
+        ),
     ],
     ids=["process", "static method"],
 )
