@@ -82,12 +82,14 @@ EDITS = [
         "gossip.py",
         {MERGE: f"if offered[k] <= self.known[i][k] + 2:\n                {MERGE}"},
     ),
-    harmless(
+    # The behavior stays, but the majority decides when the history variable `winner` is written.
+    Edit(
         "a majority is respelled",
         "raft",
         ELECTIONS,
         {"return len(group) >= self.majority": "return 2 * len(group) > self.servers"},
-        same_behavior=True,
+        ("verified",),
+        Exit.VACUOUS,
     ),
     harmless(
         "the reply handler commits",

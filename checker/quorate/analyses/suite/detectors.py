@@ -49,7 +49,9 @@ class DetectorFinder:
         self._values: dict[int, dict[tuple[str, ...], set[Any]]] = defaultdict(lambda: defaultdict(set))
         """The values of each field of a variable, by the identity of its declaration, which subclasses share."""
         self._changed: set[tuple[int, tuple[str, ...]]] = set()
+        self._hidden: dict[object, set[str | None]] = {}
         self._models: list[Model] = []
+        """The models are kept, so that the identities of their declarations stay unique."""
         searches = [check for check in checks if isinstance(check, SearchCheck) and check.expects_to_hold]
         searches = [check for check in searches if not check.is_big and not check.reduce]
         for check in searches:
@@ -63,9 +65,7 @@ class DetectorFinder:
             return outcome.code
         model = replace(outcome.check, waived=()).load_instance()
         source = StepSource.shared(model)
-        dormant: dict[str, set[str | None]] = {}
-        for action in model._meta.actions:
-            dormant[action.name] = set().union(*(self._hides(source, item) for item in source.statements(action.body)))
+        dormant = {action.name: self._hidden_by(source, action) for action in model._meta.actions}
         detectors = [
             variable
             for variable in outcome.code.detectors
@@ -122,6 +122,12 @@ class DetectorFinder:
         fields = self._values[variable]
         is_complete = all(len(members) == len(member.__class__) for members in fields.values() for member in members)
         return bool(fields) and is_complete and all((variable, path) in self._changed for path in fields)
+
+    def _hidden_by(self, source: StepSource, action: Action) -> set[str | None]:
+        key = type(source.model), action.body
+        if key not in self._hidden:
+            self._hidden[key] = set().union(*(self._hides(source, item) for item in source.statements(action.body)))
+        return self._hidden[key]
 
     def _hides(self, source: StepSource, statement: StepStatement) -> set[str | None]:
         """Return the variables to which a statement may give a value that no walk has seen. None stands for all."""

@@ -96,7 +96,8 @@ def _most_telling(lines: list[tuple[_RanStatement, int]], reads: Collection[str]
     ]
     if len(effects) > MAX_LINES_PER_VERSION:
         relevant = [line for line in effects if any(getattr(n, "attr", None) in reads for n in ast.walk(line[0].node))]
-        effects = relevant or effects
+        conditions = [line for line in effects if isinstance(line[0].node, ast.expr)][:1]
+        effects = [line for line in effects if line in (*conditions, *relevant)] if relevant else effects
     return effects if effects and len(lines) > MAX_LINES_PER_VERSION else lines
 
 

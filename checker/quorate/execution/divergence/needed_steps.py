@@ -36,7 +36,9 @@ class MixedRun:
     def needed(self, steps: Sequence[int]) -> tuple[int, ...]:
         kept = set(steps)
         for number in reversed(steps):
-            if self.fails(kept - {number}, self.new):
+            # Without one of its steps, a loop may not close.
+            is_in_loop = self.trace.loop is not None and number > self.trace.loop
+            if not is_in_loop and self.fails(kept - {number}, self.new):
                 kept.remove(number)
         return tuple(sorted(kept))
 
