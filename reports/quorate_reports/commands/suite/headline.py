@@ -35,7 +35,9 @@ def format_suite_headline(result: SuiteResult) -> str:
 
 
 def headline_style(result: SuiteResult) -> str:
-    if _is_weaker(result) or (result.answer is SuiteAnswer.VERIFIED and result.lost_claims):
+    # A change of behavior explains why code changed. Without one, a weakened check is more likely.
+    is_unexplained = result.lost_claims and not any(outcome.differences for outcome in result.outcomes)
+    if _is_weaker(result) or (result.answer is SuiteAnswer.VERIFIED and is_unexplained):
         return WARN
     return {SuiteAnswer.VERIFIED: GOOD, SuiteAnswer.UNDECIDED: WARN}.get(result.answer, BAD)
 
