@@ -44,7 +44,8 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
     renamed = CodeComparison("", record, claims_record(outcome, record)).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
     compared = with_differences(outcome, replace(record.counts, actions=actions))
-    return replace(compared, renamed_actions=tuple(renamed.items()))
+    written = tuple((old, new) for old, new in renamed.items() if new not in outcome.code.transactions)
+    return replace(compared, renamed_actions=written)
 
 
 def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
@@ -154,7 +155,7 @@ class _ClaimComparison:
             yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
         for bound in () if self.has_same_states else new.scope.bounds:
             if self._is_in_edited_step(bound, old.scope):
-                change = f"may have a tighter bound: the code of {bound.steps[0]} changed"
+                change = f"may have a tighter bound: the code of {self.code.new.label(bound.steps[0])} changed"
                 yield LostClaim(self.check, "code changed", name, change)
         for assumption in self._added_assumptions(old.scope, new.scope):
             yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}")

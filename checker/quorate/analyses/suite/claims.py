@@ -11,6 +11,7 @@ from enum import StrEnum
 from typing import Any, Literal, TypeAlias
 
 from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.language.generated_steps import removed_step_label
 
 ParameterValue: TypeAlias = int | bool | str
 ASSERTION = "assertion"
@@ -71,6 +72,13 @@ class StepCode:
 
     actions: tuple[Fingerprinted, ...] = ()
     detectors: tuple[Fingerprinted, ...] = ()
+    transactions: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """The method from which each step of a transaction was generated. A baseline does not store it."""
+
+    def label(self, action: str) -> str:
+        """Return the name that the user wrote for an action, which may no longer exist."""
+        is_removed = self.transactions and all(item.name != action for item in self.actions)
+        return removed_step_label(action) if is_removed else self.transactions.get(action, action)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -68,7 +68,7 @@ class CodeComparison:
         if not successors or (missing and all(old.name.endswith(f" in {action}") for action in missing)):
             return LostClaim(self.check, "removed", old.name, "is no longer checked")
         if missing:
-            return LostClaim(self.check, "removed", old.name, f"runs in fewer places in {join_names(list(missing))}")
+            return LostClaim(self.check, "removed", old.name, f"runs in fewer places in {self._labels(missing)}")
         if not any(self._has_same_code(old, new) for new in successors):
             return LostClaim(self.check, "redefined", old.name, "was redefined")
         return self._changed_code(old.name, affected)
@@ -81,7 +81,7 @@ class CodeComparison:
             new = current.get(self.renamed_variables.get(old.name, old.name))
             writers = list(self._renamed_steps(old))
             if new is not None and old.name in subject.variables and (former := set(writers) - set(new.steps)):
-                change = f"was redefined: {min(former)} no longer writes {new.name}"
+                change = f"was redefined: {self.new.label(min(former))} no longer writes {new.name}"
                 return LostClaim(self.check, "redefined", subject.name, change)
             if new is not None and new.digest != old.digest:
                 change = f"was redefined: {new.name} has another initial value"
@@ -97,8 +97,11 @@ class CodeComparison:
             detectors += [other for other in self.old.detectors if other.name in read and other not in detectors]
         return detectors
 
+    def _labels(self, actions: Iterable[str]) -> str:
+        return join_names(sorted(set(map(self.new.label, actions))))
+
     def _changed_code(self, subject: str, actions: Iterable[str]) -> LostClaim:
-        change = f"may be redefined: the code of {join_names(sorted(set(actions)))} changed"
+        change = f"may be redefined: the code of {self._labels(actions)} changed"
         return LostClaim(self.check, "code changed", subject, change)
 
 

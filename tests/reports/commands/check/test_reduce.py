@@ -132,6 +132,11 @@ def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate):
     assert "--only small --reduce" in baseline
     assert "distinct = 0" in baseline
     Path("pair.py").write_text(MODELS.replace("self.x < self.top", "self.x < self.top - 1"))
+    # Without counts, only the code shows that an action which the property depends on has changed.
+    changed = quorate("test")
+    assert (changed.code, "behavior changed" in changed.out) == (Exit.VACUOUS, False)
+    assert "the code of up_x changed" in changed.out
+    Path("pair.py").write_text(MODELS.replace("self.y < self.top", "self.y < self.top - 1"))
     assert quorate("test").code == Exit.HOLDS
     Path("pair.py").write_text(MODELS.replace("Param(3)", "Param(4)"))
     assert quorate("test").code == Exit.SAFETY

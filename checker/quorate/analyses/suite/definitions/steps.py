@@ -23,6 +23,7 @@ from quorate.analyses.suite.definitions.operand_order import OperandSorter
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.call_graph import is_library_function
+from quorate.language.generated_steps import transaction_of
 from quorate.language.model import Model
 from quorate.language.source.writes import own_write, written_variable
 
@@ -103,7 +104,8 @@ class StepSource(ModelSource):
             for name, names in writers.items()
         ]
         initial_values = self.fingerprint("init=", [self.member(name)[0].init for name in self.variables])
-        return StepCode((*actions, initial_values), tuple(detectors))
+        transactions = {code.name: method for code in actions if (method := transaction_of(self.model, code.name))}
+        return StepCode((*actions, initial_values), tuple(detectors), transactions)
 
     def _mentions(self, action: Action, code: Fingerprinted, variable: str) -> bool:
         roots = {statement.root for statement in self.statements(action.body)}
