@@ -26,13 +26,15 @@ class ProofBound:
     """A bound that a proof assumes. `kind` is "within" or "constraint", and `condition` is its source or its name.
 
     If `lifted_by` is nonempty, the bound is no restriction: its limits are these parameters, and the proof holds for
-    all their values.
+    all their values. `varies_with` has those parameters even if the model also uses them in other ways. The proof then
+    covers every value of the bound, but not the model without it.
     """
 
     kind: str
     condition: str
     span: Span | None = None
     lifted_by: tuple[str, ...] = ()
+    varies_with: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

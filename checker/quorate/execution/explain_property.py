@@ -17,19 +17,18 @@ from typing import Any
 
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
-from quorate.data.trace import StatePath
-from quorate.execution.deciding_cells import counted_bindings, find_reads, with_sources
+from quorate.execution.causes.conditions import WrittenCondition, describe_outcome, written_condition
+from quorate.execution.expression_reads import counted_bindings, find_reads, with_sources
 from quorate.execution.expression_text import SourcePrinter, loop_variables, parenthesize_operand
 from quorate.execution.expression_values import (
     NEGATED_OPERATORS,
     Comprehension,
     EvalFailure,
-    evaluate,
     iter_bindings,
     show_value,
     try_eval,
 )
-from quorate.execution.local_sources import entry_names, follows_links, with_computed_sources, with_loop_sources
+from quorate.execution.local_sources import entry_names, with_definition, with_loop_sources, with_witness
 from quorate.execution.reason import ALL_TRUE, NONE_TRUE, Reason
 from quorate.execution.return_tracing import trace_return
 from quorate.execution.state_expression import StateExpression
@@ -47,32 +46,41 @@ from quorate.language.members import method_function
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.source.locations import is_library_path
 from quorate.language.source.scopes import visible_names
 from quorate.language.state import State
 
 MAX_HELPER_DEPTH = 8
 MAX_EXAMINED_BINDINGS = 200
-"""The number of bindings that one explanation examines in quantifiers that have no witness."""
-ATOMIC_NODES = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.Constant)
-"""Expression types that need no parentheses when they are substituted for a name."""
+"""The number of bindings that one explanation examines in comprehensions that it counts."""
 _NAME = ast.Name("x")
 _NOT = ast.UnaryOp(ast.Not(), _NAME)
 
 
-def explain_property(prop: Property, *states: Any) -> Reason | None:
-    """Explain the value of `prop`, or return None if its source cannot be read or analyzed. `states` is the model's
-    view of one state or, for a step invariant, of the old and the new state."""
+def explain_property(prop: Property, *states: Any) -> Reason:
+    """Explain the value of `prop`. `states` is the model's view of one state or, for a step invariant, of the old and
+    the new state. If no expression in its source decides the value, the explanation is the property's name."""
+    reason = _explain_source(prop, states)
+    if reason is None:
+        call = ast.parse("prop(*states)", mode="eval").body
+        outcome = describe_outcome(try_eval(call, {"prop": prop, "states": states}))
+        return Reason(prop.name, conditions=(WrittenCondition(prop.name, outcome),), subject=prop)
+    parts = declared_parts(prop.predicate, reason.evidence) or reason.evidence.parts
+    return replace(reason, evidence=Evidence(parts), subject=prop)
+
+
+def _explain_source(prop: Property, states: tuple[Any, ...]) -> Reason | None:
     try:
         function = SourceCache().function(prop.predicate)
     except LoadError:
         return None
     defaults = function.code.__defaults__ or ()
     names = dict(zip(function.parameters, (*states, *defaults), strict=True))
-    reason = Explainer(is_property=True).explain_function(function, names, SourcePrinter(function.path, {}))
-    if reason is None:
-        return None
-    parts = declared_parts(prop.predicate, reason.evidence) or reason.evidence.parts
-    return replace(reason, evidence=Evidence(parts))
+    # The two states of a step keep their names.
+    printer = SourcePrinter(function.path, {}, written={function.parameters[0]: "self"} if len(states) == 1 else {})
+    for name in function.parameters[len(states) :]:
+        printer = printer.with_binding(name, show_value(names[name]))
+    return Explainer(is_property=True).explain_function(function, names, printer)
 
 
 def explain_expression(expression: StateExpression, state: State) -> Reason:
@@ -94,42 +102,39 @@ class Explainer:
     def __init__(self, *, is_property: bool = False) -> None:
         self.depth, self.is_property = 0, is_property
         self.binding_budget = MAX_EXAMINED_BINDINGS if is_property else 0
+        # The definition behind each use of a Boolean local.
+        self._named_conditions: dict[ast.expr, ast.expr] = {}
 
     def explain_function(
         self, function: SourceFunction, names: Mapping[str, Any], printer: SourcePrinter
     ) -> Reason | None:
-        """Explain a function's return value, or return None if its body raises or does more than select a value."""
-        env = {**visible_names(function.code), **names}
+        """Explain a function's return value, or return None if no single expression decides it."""
+        defaults = zip(reversed(function.parameters), reversed(function.code.__defaults__ or ()), strict=False)
+        env = {**visible_names(function.code), **dict(defaults), **function.keyword_defaults, **names}
         if "__class__" in env and function.parameters:
             # Outside its method, `super()` cannot find its implicit arguments.
             env["super"] = partial(super, env["__class__"], env.get(function.parameters[0]))
-        try:
-            result = trace_return(function.tree.body, env, evaluate)
-        except Exception:  # noqa: BLE001 - model code may raise anything before it reaches a return
-            return None
+        result = trace_return(function, env)
         if result is None:
             return None
         printer = printer.without({name for name, value in names.items() if result.env[name] is not value})
-        for name, value in result.definitions:
-            source = printer.format(value)
-            printer = printer.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
-        bound = {name: show_value(result.env[name]) for name in result.loop_variables}
-        printer = with_sources(printer, dict(result.definitions), env, printer)
+        targets = (node for loop in result.loops for node in ast.walk(loop.target) if isinstance(node, ast.Name))
+        bound = {node.id: show_value(result.env[node.id]) for node in targets}
+        printer = with_witness(printer, bound, result.loops, result.env)
         # A local that was computed by several statements has no known value in other states.
-        computed = {name: None for name in function.local_names if name not in bound}
-        scope = with_derived_names(result.env, {**computed, **dict(result.definitions)}, env)
-        loops = (node for node in function.nodes if isinstance(node, ast.For) and result.node in ast.walk(node))
-        printer = with_loop_sources(printer.with_names(bound), loops, result.env)
-        printer = with_computed_sources(printer, function.nodes, computed.keys() - dict(result.definitions), result.env)
+        scope = with_derived_names(result.env, {name: None for name in function.local_names if name not in bound}, env)
+        for name, value in result.definitions:
+            if isinstance(result.env[name], bool):
+                uses = (node for node in function.nodes if isinstance(node, ast.Name) and node.id == name)
+                self._named_conditions |= dict.fromkeys(uses, value)
+            printer = with_definition(printer, name, value, result.env)
+            scope = with_derived_names(scope, {name: value}, scope)
         reason = self.explain(result.node, scope, printer)
         reason = replace(reason, evidence=Evidence(reason.evidence.parts, {**scope, **reason.evidence.witness}))
         reason = reason.negated() if result.is_negated else reason
         if not bound:
             return reason
-        whole = reason.whole or reason.text
-        return Reason(
-            reason.text, bindings=tuple(bound.items()), parts=(reason,), whole=whole, evidence=reason.evidence
-        )
+        return _enclosing(reason, reason.text, tuple(bound.items()), whole=reason.whole or reason.text)
 
     def short_circuits(self, node: ast.expr, env: dict[str, Any], stop_value: bool) -> bool:
         """Return True if an operand stops its `and`, `or`, `all` or `any`: it equals `stop_value` or raises."""
@@ -139,12 +144,13 @@ class Explainer:
     def explain(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain the value of an expression, and record the state locations that it reads."""
         result = self._explain_by_node_type(node, env, printer)
+        if self.is_property and not result.conditions:
+            result = replace(result, conditions=(written_condition(node, env, printer),))
         reads = () if result.places() else tuple(find_reads(node, env, printer))
         if not self.is_property or result.evidence.parts:
             return replace(result, reads=(*result.reads, *reads))
         terms = self._explain_counted_terms(node, env, printer)
         part = condition_part(node, env, printer, Evidence.combine(term.evidence for term in terms).parts)
-        reads += tuple(path for term in terms for path in term.places())
         return replace(result, reads=(*result.reads, *reads), evidence=Evidence((part,)))
 
     def _explain_counted_terms(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> list[Reason]:
@@ -172,6 +178,8 @@ class Explainer:
 
     def _explain_by_node_type(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         match node:
+            case ast.Name() if node in self._named_conditions and self._is_current(node, env):
+                return self.explain(self._named_conditions[node], env, printer)
             case ast.BoolOp():
                 return self.explain_bool_op(node, env, printer)
             case ast.UnaryOp(ast.Not(), ast.Compare(ops=[operator]) as operand) if type(operator) in NEGATED_OPERATORS:
@@ -193,6 +201,9 @@ class Explainer:
                     return reason
         return Reason(printer.format(node), _describe_result(try_eval(node, env)))
 
+    def _is_current(self, local: ast.Name, env: dict[str, Any]) -> bool:
+        return try_eval(self._named_conditions[local], env) is env.get(local.id)
+
     def explain_bool_op(self, node: ast.BoolOp, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain `and` or `or` by the operand that short-circuits it, or by all operands if none does."""
         decisive = isinstance(node.op, ast.Or)
@@ -201,7 +212,9 @@ class Explainer:
                 return self.explain(operand, env, printer)
         parts = tuple(self.explain(operand, env, printer) for operand in node.values)
         evidence = Evidence.combine(part.evidence for part in parts)
-        return Reason(printer.format(node), word="or" if decisive else "and", parts=parts, evidence=evidence)
+        conditions = tuple(condition for part in parts for condition in part.conditions)
+        word = "or" if decisive else "and"
+        return Reason(printer.format(node), word=word, parts=parts, evidence=evidence, conditions=conditions)
 
     def explain_negated_comparison(
         self, node: ast.Compare, operator: type[ast.cmpop], env: dict[str, Any], printer: SourcePrinter
@@ -222,31 +235,21 @@ class Explainer:
         # A database query is rewritten to a quantifier whose nodes all have the query's source span.
         is_query = printer.format(node.elt) == source
         call = source if is_query else call
-        bindings = []
         try:
             for binding in iter_bindings(node.generators, env):
                 if self.short_circuits(node.elt, {**env, **binding}, name == "any"):
                     return replace(self._explain_witness(node, binding, env, printer), text=source, whole=call)
-                bindings.append(binding)
         except Exception as error:  # noqa: BLE001 - model code may raise anything
             return Reason(call, _describe_result(EvalFailure(fault_from_exception(error, "", {}).message)))
         if is_query:
             return Reason(source, _describe_result(name == "all"))
-        reads: list[StatePath] = []
-        if len(bindings) <= self.binding_budget:
-            self.binding_budget -= len(bindings)
-            tests = [node.elt, *(test for generator in node.generators for test in generator.ifs)]
-            reasons = (self._explain_with(binding, test, env, printer) for binding in bindings for test in tests)
-            reads += (path for reason in reasons for path in reason.places())
-            if bindings:
-                reads += (path for generator in node.generators for path in find_reads(generator.iter, env, printer))
         remark, printer = NONE_TRUE if name == "any" else ALL_TRUE, printer.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
         filters = [
             parenthesize_operand(printer.format(test), _NOT) for generator in node.generators for test in generator.ifs
         ]
         where = f" where {' and '.join(filters)}" if filters else ""
-        return Reason(printer.format(node.elt), f"{remark} of {names}{where}", reads=tuple(reads), whole=call)
+        return Reason(printer.format(node.elt), f"{remark} of {names}{where}", whole=call)
 
     def _explain_witness(
         self, node: Comprehension, binding: dict[str, Any], env: dict[str, Any], printer: SourcePrinter
@@ -255,14 +258,14 @@ class Explainer:
         shown = {name: show_value(value) for name, value in binding.items()}
         inner = {**env, **binding}
         entries = entry_names(node.generators, inner, printer.with_names(shown))
-        located = with_loop_sources(printer.with_names(shown | entries), node.generators, inner)
-        body = self.explain(node.elt, inner, located)
+        located = with_witness(printer, binding, node.generators, inner)
+        body = self.explain(node.elt, inner, replace(located, names={**located.names, **entries}))
         tests = [test for generator in node.generators for test in generator.ifs]
-        # In `any(True for row in rows if ...)`, which a database query becomes, the filters decide.
-        deciding = tests if isinstance(node.elt, ast.Constant) else ()
-        reads = tuple(path for test in deciding for path in find_reads(test, inner, located))
-        bindings = tuple((name, text) for name, text in shown.items() if name not in entries)
-        reason = Reason("", bindings=bindings, parts=(body,), reads=reads)
+        reason = _enclosing(body, "", tuple((name, text) for name, text in shown.items() if name not in entries))
+        if isinstance(node.elt, ast.Constant):
+            # In `any(True for row in rows if ...)`, which a database query becomes, the filters decide.
+            reads = tuple(path for test in tests for path in find_reads(test, inner, located))
+            reason = replace(reason, reads=reads, conditions=())
         if not self.is_property:
             return reason
         members = membership_parts(node, inner, printer.with_names(shown))
@@ -307,32 +310,34 @@ class Explainer:
         if getattr(builtins, getattr(callee, "__name__", ""), None) is callee or self.depth >= MAX_HELPER_DEPTH:
             return None
         unwrapped, receiver = _unwrap_helper(callee)
-        if unwrapped is None or node.keywords:
+        if unwrapped is None or node.keywords or any(isinstance(arg, ast.Starred) for arg in node.args):
             return None
         try:
             function = SourceCache().function(unwrapped)
         except LoadError:
             return None
         parameters, names, arguments = list(function.parameters), {}, {}
+        written = {}
         if receiver is not None:
             owner = parameters.pop(0)
             names[owner] = receiver
             arguments[owner] = printer.format(node.func.value) if isinstance(node.func, ast.Attribute) else owner
             arguments[owner] = arguments[owner].replace("super()", owner)
+            written[owner] = printer.as_written(node.func.value) if isinstance(node.func, ast.Attribute) else "self"
+            written[owner] = written[owner].replace("super()", "self")
         for parameter, argument in zip(parameters, node.args, strict=False):
             names[parameter] = try_eval(argument, env)
             arguments[parameter] = printer.format(argument)
+            written[parameter] = printer.as_written(argument)
         passed = dict(zip(parameters, node.args, strict=False))
         self.depth += 1
         try:
             scope = with_derived_names(names, passed, env)
-            inner = with_sources(SourcePrinter(function.path, arguments), passed, env, printer)
+            inner = SourcePrinter(function.path, arguments, written=written, bindings=printer.bindings)
+            inner = with_sources(inner, passed, env, printer)
             reason = self.explain_function(function, scope, inner)
         finally:
             self.depth -= 1
-        if reason is not None and follows_links(function.nodes):
-            # The deciding expression shows only the last link.
-            reason = replace(reason, reads=tuple(find_reads(node, env, printer)))
         if not self.is_property:
             return reason
         reason = reason or Reason(
@@ -348,15 +353,26 @@ class Explainer:
             return replace(reason, evidence=Evidence(reason.evidence.parts))
         evidence = helper_evidence(unwrapped, call, shown, dict(reason.bindings), reason.evidence)
         if declared_parts(unwrapped, reason.evidence):
-            return Reason(" and ".join(part.text for part in evidence.parts), reads=reason.places(), evidence=evidence)
+            text = " and ".join(part.text for part in evidence.parts)
+            conditions = (WrittenCondition(text, "", printer.bindings),)
+            return Reason(text, reads=reason.places(), evidence=evidence, conditions=conditions)
         return replace(reason, evidence=evidence)
 
 
 def _unwrap_helper(callee: Any) -> tuple[Callable[..., Any] | None, Any]:
     """Return the Python function behind a helper and the model that it is bound to, or (None, None)."""
     function = method_function(callee)
-    return (None, None) if function is None else (function, getattr(callee, "__self__", None))
+    if function is None or is_library_path(function.__code__.co_filename):
+        return None, None
+    return function, getattr(callee, "__self__", None)
 
 
 def _describe_result(value: Any) -> str:
     return f"it fails: {value.message}" if isinstance(value, EvalFailure) else f"it is {show_value(value)}"
+
+
+def _enclosing(body: Reason, text: str, bindings: tuple[tuple[str, str], ...], whole: str = "") -> Reason:
+    """Return the explanation of a loop or quantifier by its `body` for one witness."""
+    return Reason(
+        text, bindings=bindings, parts=(body,), whole=whole, evidence=body.evidence, conditions=body.conditions
+    )

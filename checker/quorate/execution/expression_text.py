@@ -21,12 +21,32 @@ class SourcePrinter:
     `names` maps loop variables to their values and parameters to the caller's argument source. `locations` maps
     parameters and locals to the state locations that they stand for, and `reads` to those that they were computed from.
     Enum members are printed without their class.
+
+    `as_written` keeps the names of loop variables, whose values are in `bindings`, and substitutes only `written`.
+    `aliases` maps a name for a record or collection of the state to the expression for its cell, and
+    `definitions` maps a local to the expression that computed it.
     """
 
     path: str
     names: Mapping[str, str]
     locations: Mapping[str, StatePath] = field(default_factory=dict)
     reads: Mapping[str, tuple[StatePath, ...]] = field(default_factory=dict)
+    written: Mapping[str, str] = field(default_factory=dict)
+    aliases: Mapping[str, str] = field(default_factory=dict)
+    definitions: Mapping[str, str] = field(default_factory=dict)
+    bindings: tuple[tuple[str, str], ...] = ()
+
+    def with_binding(self, name: str, value: str) -> SourcePrinter:
+        """Add a loop variable. It gets a prime if a caller or an outer loop has a variable of the same name."""
+        unique = name
+        while unique in dict(self.bindings):
+            unique += "'"
+        return replace(self, written={**self.written, name: unique}, bindings=(*self.bindings, (unique, value)))
+
+    def as_written(self, node: ast.expr) -> str:
+        """Return the source of an expression in the names of the property, without `self.`."""
+        text = replace(self, names=self.written).format(node)
+        return re.sub(r"(?<![\w.])self\.", "", text).replace("[: ", "[:")
 
     def with_names(self, names: Mapping[str, str]) -> SourcePrinter:
         return replace(self.without(set(names)), names={**self.names, **names})
@@ -38,6 +58,10 @@ class SourcePrinter:
             {name: text for name, text in self.names.items() if name not in names},
             {name: location for name, location in self.locations.items() if name not in names},
             {name: paths for name, paths in self.reads.items() if name not in names},
+            {name: text for name, text in self.written.items() if name not in names},
+            {name: text for name, text in self.aliases.items() if name not in names},
+            {name: text for name, text in self.definitions.items() if name not in names},
+            self.bindings,
         )
 
     def format(self, node: ast.expr) -> str:
@@ -60,12 +84,13 @@ class SourcePrinter:
         elif isinstance(node, ast.NamedExpr) and node.target.id in self.names:
             # A value in place of the target would read as `1 := x`.
             yield node, self.format(node.value)
-        elif isinstance(node, ast.GeneratorExp | ast.ListComp | ast.SetComp):
+        elif isinstance(node, ast.GeneratorExp | ast.ListComp | ast.SetComp | ast.DictComp):
             # Only the first iterable is evaluated outside the scope of the loop variables.
             first, *rest = node.generators
             yield from self._substitutions(first.iter)
             inner = self.without(loop_variables(node.generators))
-            for child in (node.elt, *first.ifs, *rest):
+            elements = (node.key, node.value) if isinstance(node, ast.DictComp) else (node.elt,)
+            for child in (*elements, *first.ifs, *rest):
                 yield from inner._substitutions(child)
         elif isinstance(node, ast.Attribute) and _is_enum_member(node):
             # A bare NONE would be mistaken for Python's None.

@@ -88,6 +88,8 @@ def show_value(value: Any) -> str:
         return value.describe()
     if isinstance(value, set | frozenset):
         return "{" + ", ".join(sorted(map(show_value, value))) + "}"
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{show_value(key)}: {show_value(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list | tuple | KeysView | ValuesView):
         return "[" + ", ".join(map(show_value, value)) + "]"
     return repr(value)

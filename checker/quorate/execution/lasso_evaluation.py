@@ -49,15 +49,14 @@ class LassoVerdict:
         """Explain the condition that violates the property, in the state where it does so."""
         condition, position = self.valuation.blame_atom(self.formula)
         reason = explain_property(Property("invariant", condition), self.views[position])
-        reason = reason or Reason(condition.__name__)
-        if self.valuation.atom_values[condition][position]:
+        values = self.valuation.atom_values[condition]
+        if values[position]:
             # The condition is under a `not_`, so the violation is that it holds.
-            return Reason(f"not_({condition.__name__})", reads=reason.places())
-        if any(self.valuation.atom_values[condition][self.loop :]):
-            return reason
+            negation = Reason(f"not_({condition.__name__})", reads=reason.places(), conditions=reason.conditions)
+            return replace(negation, subject=reason.subject, positions=(position,))
         # Different cells may keep the condition false in different states of the loop.
-        others = (explain_property(Property("invariant", condition), view) for view in self.views[self.loop :])
-        return replace(reason, reads=(*reason.reads, *(path for other in others if other for path in other.places())))
+        others = () if any(values[self.loop :]) else range(self.loop, len(self.views))
+        return replace(reason, positions=(position, *others))
 
 
 def _may_change_state(step: Transition, state: State) -> bool:

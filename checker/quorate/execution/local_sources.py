@@ -1,17 +1,38 @@
-"""The state cells behind the loop variables and the computed locals of a property."""
+"""The state cells behind the loop variables and the locals of a property."""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
 from quorate.data.trace import StatePath
-from quorate.execution.deciding_cells import exact_location, find_reads
+from quorate.execution.causes.cells import variable_cell
+from quorate.execution.causes.value_lines import cell_name, cells_along
+from quorate.execution.expression_reads import exact_location, with_sources
 from quorate.execution.expression_text import SourcePrinter
 from quorate.execution.expression_values import show_value, try_eval
-from quorate.language.types import Compound, SeqValue
+from quorate.language.model import Model
+from quorate.language.types import Compound, RecordValue, SeqValue
+
+MAX_INLINED_CHARS = 40
+"""A local with a longer definition is printed by name."""
+ATOMIC_NODES = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.Constant, ast.ListComp, ast.SetComp)
+"""Expression types that need no parentheses when they are substituted for a name."""
+
+
+def with_definition(printer: SourcePrinter, name: str, value: ast.expr, env: dict[str, Any]) -> SourcePrinter:
+    """Return a printer that knows the expression `value` behind a local."""
+    source = printer.format(value)
+    inner = printer
+    if len(source) <= MAX_INLINED_CHARS:
+        inner = printer.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
+    inner = with_aliases(with_sources(inner, {name: value}, env, printer), [name], env)
+    if isinstance(env[name], bool) or name in dict(printer.bindings):
+        # The name alone would say nothing, or be taken for the caller's loop variable.
+        return replace(inner, written={**inner.written, name: printer.as_written(value)})
+    return replace(inner, definitions={**inner.definitions, name: printer.as_written(value)})
 
 
 def with_loop_sources(
@@ -22,23 +43,6 @@ def with_loop_sources(
         for name, cell, has_components in list(_element_cells(loop.target, loop.iter, env, printer)):
             locations = {**printer.locations, name: cell} if has_components else printer.locations
             printer = replace(printer, locations=locations, reads={**printer.reads, name: (cell,)})
-    return printer
-
-
-def with_computed_sources(
-    printer: SourcePrinter, body: Sequence[ast.AST], names: Iterable[str], env: dict[str, Any]
-) -> SourcePrinter:
-    """Return a printer that attributes each of the locals `names` to the cells that all its assignments read."""
-    wanted = set(names)
-    # The last value of a finished loop's variable would single out one of the entries that the loop read.
-    finished = {node.target.id for node in body if isinstance(node, ast.For) and isinstance(node.target, ast.Name)}
-    env = {name: value for name, value in env.items() if name not in finished & wanted}
-    assignments = [node for node in body if isinstance(node, ast.Assign | ast.AugAssign)]
-    for node in sorted(assignments, key=lambda node: node.lineno):
-        target = node.targets[0] if isinstance(node, ast.Assign) else node.target
-        if isinstance(target, ast.Name) and target.id in wanted:
-            cells = (*printer.reads.get(target.id, ()), *find_reads(node.value, env, printer))
-            printer = replace(printer, reads={**printer.reads, target.id: cells})
     return printer
 
 
@@ -54,15 +58,31 @@ def entry_names(loops: Iterable[ast.comprehension], env: dict[str, Any], printer
     return names
 
 
-def follows_links(body: Iterable[ast.AST]) -> bool:
-    """Return True if a function walks through a map or a sequence, as in `node = self.parent[node]`."""
-    for node in body:
-        match node:
-            case ast.Assign([ast.Name(target)], value):
-                indices = (part.slice for part in ast.walk(value) if isinstance(part, ast.Subscript))
-                if any(isinstance(index, ast.Name) and index.id == target for index in indices):
-                    return True
-    return False
+def with_witness(
+    printer: SourcePrinter, names: Iterable[str], loops: Iterable[ast.comprehension | ast.For], env: dict[str, Any]
+) -> SourcePrinter:
+    """Return a printer for the body of `loops`, whose variables `names` have the values in `env`."""
+    shown = {name: show_value(env[name]) for name in names if name in env}
+    inlined = {name: text for name, text in shown.items() if not isinstance(env[name], RecordValue)}
+    printer = with_aliases(with_loop_sources(printer.without(set(shown)).with_names(inlined), loops, env), shown, env)
+    for name, text in shown.items():
+        if not name.startswith("_"):
+            printer = printer.with_binding(name, printer.aliases.get(name, text))
+    return printer
+
+
+def with_aliases(printer: SourcePrinter, names: Iterable[str], env: dict[str, Any]) -> SourcePrinter:
+    """Return a printer that describes each of `names` that is a record or collection of the state by its cell."""
+    views = [value for value in env.values() if isinstance(value, Model) and value._working is not None]
+    aliases = dict(printer.aliases)
+    for name in names:
+        path = printer.locations.get(name)
+        if path and len(views) == 1 and isinstance(env[name], Compound):
+            root = variable_cell(path[0], views[0]._meta.variables[path[0]], views[0]._before[path[0]])
+            *_, cell = cells_along(root, path)
+            if cell.path == path and cell.value == env[name]:
+                aliases[name] = cell_name(cell)
+    return replace(printer, aliases=aliases)
 
 
 def _element_cells(
@@ -91,7 +111,7 @@ def _element_cells(
                 yield name, (*location, show_value(env[name])), False
         case ast.Name(name), _ if location := exact_location(iterable, env, printer):
             elements = try_eval(iterable, env)
-            if isinstance(elements, SeqValue):
+            if isinstance(elements, SeqValue) and env[name] in elements:
                 yield name, (*location, str(elements.index(env[name]))), True
-            elif not isinstance(elements, Mapping):
+            elif not isinstance(elements, Mapping | SeqValue):
                 yield name, (*location, show_value(env[name])), False

@@ -6,8 +6,9 @@ import functools
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from quorate.data.trace import VIOLATED_HEADING, Trace
+from quorate.data.trace import Trace
 from quorate.execution.reason import Reason
 from quorate.execution.violation_parts import ViolationPart
 from quorate.language.model import Model
@@ -21,10 +22,17 @@ RAW_CODE = re.compile(r"\[[^\]]*:|\w\(.*\[| if |[=<>] .*\(")
 DatedPart = tuple[int, ViolationPart]
 
 
-def with_milestones(trace: Trace, reason: Reason | None, view_at: Callable[[int], Model]) -> Trace:
-    """Mark the steps at which the parts of `reason` become true for good, and use their names in the explanation.
+class NamedCauses(NamedTuple):
+    """The named parts of a violation with their steps: its whole `cause`, or else `context` for its conditions."""
 
-    `trace.reasons` must be the lines of `reason`. `view_at` returns the model bound to the state after a step.
+    cause: str = ""
+    context: str = ""
+
+
+def with_milestones(trace: Trace, reason: Reason | None, view_at: Callable[[int], Model]) -> tuple[Trace, NamedCauses]:
+    """Mark the steps at which the parts of `reason` become true for good.
+
+    `view_at` returns the model bound to the state after a step.
     """
     parts = [] if reason is None else _distinct_parts(reason.evidence.parts)
     view_at, last = functools.cache(view_at), len(trace.steps) - 1
@@ -40,13 +48,14 @@ def with_milestones(trace: Trace, reason: Reason | None, view_at: Callable[[int]
         for number, step in enumerate(trace.steps)
         for texts in [tuple(part.text for at, part in marked if at == number)]
     )
+    trace = replace(trace, steps=steps)
     if reason is None or not marked:
-        return replace(trace, steps=steps)
-    if reason.is_forbidden_conjunction() and len(dated) == len(parts) and all(part.is_named for part in parts):
-        return replace(trace, steps=steps, reasons=(f"{VIOLATED_HEADING} because {_join_dated(dated)}",))
-    declared = [(step, part) for step, part in dated if part.is_declared and part.text not in "".join(trace.reasons)]
-    context = (f"where {_join_dated(declared)}",) if declared else ()
-    return replace(trace, steps=steps, reasons=(*trace.reasons, *context))
+        return trace, NamedCauses()
+    if reason.is_forbidden_conjunction() and len(dated) == len(parts) > 1 and all(part.is_declared for part in parts):
+        return trace, NamedCauses(cause=_join_dated(dated))
+    stated = " ".join(condition.text for condition in reason.conditions)
+    declared = [(step, part) for step, part in dated if part.is_declared and part.text not in stated]
+    return trace, NamedCauses(context=_join_dated(declared) if declared else "")
 
 
 def _distinct_parts(parts: Sequence[ViolationPart]) -> list[ViolationPart]:

@@ -33,7 +33,20 @@ def participant_types(model: Model) -> list[NodeType]:
         subjects = _subject_types(model, candidates)
     arguments = [kind for action in model._meta.actions for kind in action.arguments.values()]
     callees = [kind for kind in keys if kind in arguments and _last_word(kind) in CALLEE_WORDS]
-    return [kind for kind in declared if kind in (*acting, *subjects, *callees)]
+    return [kind for kind in declared if kind in (*acting, *subjects, *callees, *addressed_types(model))]
+
+
+def addressed_types(model: Model) -> list[NodeType]:
+    """Return the types such as `Key` that have state and receive messages, although no `dst` field names them."""
+    keys = [kind.key_type for kind in model._meta.variables.values() if isinstance(kind, MapType)]
+    subjects = _subject_types(model, [kind for kind in keys if isinstance(kind, NodeType) and not is_data(model, kind)])
+    addressed = []
+    for action in model._meta.actions:
+        has_receiver = any(isinstance(kind, NodeType) for kind in action.arguments.values())
+        if action.message is not None and not has_receiver and not list(_recipient_types(action)):
+            fields = (field for message in action.message.options for field in message.fields.items())
+            addressed += [kind for name, kind in fields if name != "src" and isinstance(kind, NodeType)]
+    return [kind for kind in addressed if kind in keys and kind not in subjects and not _declared_as_data(model, kind)]
 
 
 def is_data(model: Model, kind: Type) -> bool:

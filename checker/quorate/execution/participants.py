@@ -14,15 +14,15 @@ from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
+from quorate.execution.causes.explanation import with_explanation
 from quorate.execution.divergence.compare import with_divergence_from_base
 from quorate.execution.loss_steps import is_own_loss_step
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
-from quorate.execution.milestones import with_milestones
 from quorate.execution.native_run import Execution
-from quorate.execution.node_roles import is_data, participant_types
+from quorate.execution.node_roles import addressed_types, is_data, participant_types
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
-from quorate.execution.reason import Reason, with_explanation
+from quorate.execution.reason import Reason
 from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
 from quorate.language.display_hints import hidden_variables, title_in_trace
@@ -31,7 +31,7 @@ from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
-from quorate.language.types import NodeValue, loss_actions, node_types
+from quorate.language.types import MapType, NetworkType, NodeValue, loss_actions, node_types
 
 
 class Participants:
@@ -43,6 +43,7 @@ class Participants:
     def __init__(self, model: Model) -> None:
         self._model = model
         self._types = participant_types(model)
+        self._addressed = addressed_types(model)
         self._actors = Actors(model, self._types)
         self._ticks = [action.name for action in model._meta.actions if is_generated_tick(action)]
         # These steps belong to the node that runs the process.
@@ -100,9 +101,7 @@ class Participants:
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
-        trace = with_milestones(
-            with_explanation(trace, reason), reason, lambda number: self._model._interpreter.at(run.states[number])
-        )
+        trace = with_explanation(trace, reason, self._model, run.states)
         return with_divergence_from_base(with_property_info(trace, self._model), self._model)
 
     @cached_property
@@ -122,9 +121,25 @@ class Participants:
             return data
         if data.failure is None and is_own_loss_step(self._model, before, step, self._bound_counters):
             return replace(data, node=None, failure="loss")
+        if data.received is not None and data.failure is None and (key := self._addressed_key(before, step)):
+            data = replace(data, node=key)
         read = tuple(map(value_to_data, messages_read(self._model, before, step)))
         actor = "" if data.node or data.failure else self._actors.actor_of(before, step)
         return replace(data, read=read, actor=actor, bystanders=self._bystanders(before, step, data))
+
+    def _addressed_key(self, before: State, step: Transition) -> str | None:
+        """Return the only key in a message without a recipient, unless the handler changes just other state."""
+        assert step.state is not None
+        message = next(iter(step.arguments.values()))
+        keys = [value for value in message._items if isinstance(value, NodeValue) and value._type in self._addressed]
+        if len(keys) != 1 or self._acting_node(step, message):
+            return None
+        kinds = self._model._meta.variables
+        changed = [
+            name for name in kinds if before[name] != step.state[name] and not isinstance(kinds[name], NetworkType)
+        ]
+        own = [name for name in changed if isinstance(kinds[name], MapType) and kinds[name].parts[0] == keys[0]._type]
+        return self._node_name(keys[0]) if own or not changed else None
 
     def _bystanders(self, before: State, step: Transition, data: StepData) -> tuple[str, ...]:
         """Return the other nodes among a step's arguments whose state it neither reads nor writes."""

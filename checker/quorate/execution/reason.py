@@ -1,13 +1,15 @@
-"""An explanation as a tree of deciding subexpressions, and its formatting as the `reasons` of a trace."""
+"""An explanation as a tree of deciding subexpressions, and its compact formatting."""
 
 from __future__ import annotations
 
 import ast
 from dataclasses import dataclass, field, replace
 
-from quorate.data.trace import VIOLATED_HEADING, StatePath, Trace
+from quorate.data.trace import VIOLATED_HEADING, StatePath
+from quorate.execution.causes.conditions import WrittenCondition
 from quorate.execution.expression_text import parenthesize_operand
 from quorate.execution.violation_parts import Evidence
+from quorate.language.properties.base import Property
 
 MAX_INLINE_LENGTH = 60
 """The maximum length in characters of a negated `and` or `or` that is printed on one line."""
@@ -24,6 +26,9 @@ class Reason:
     `bindings` is a quantifier's witness, and `whole` its full text. `parts` explain the operands, which `word` joins;
     `denied` replaces them under a `not`. `reads` lists the state locations read. `evidence` holds the
     conditions that can be evaluated in other states, to find milestones.
+
+    For a property, `subject` is that property, and `conditions` are the leaves of the tree as the user wrote them.
+    `positions` are the states of a lasso in which it was evaluated, starting with the one that is explained.
     """
 
     text: str
@@ -35,16 +40,13 @@ class Reason:
     whole: str = ""
     denied: tuple[Reason, ...] = ()
     evidence: Evidence = field(default_factory=Evidence, compare=False, repr=False)
+    conditions: tuple[WrittenCondition, ...] = field(default=(), compare=False, repr=False)
+    subject: Property | None = field(default=None, compare=False, repr=False)
+    positions: tuple[int, ...] = field(default=(), compare=False, repr=False)
 
     def places(self) -> tuple[StatePath, ...]:
-        """Return the state locations that decided the value, without duplicates.
-
-        A quantifier without a witness reads every entry of a variable. They are omitted if another part names one.
-        """
-        places = [(bool(part.whole) and not part.parts, path) for part in self.parts for path in part.places()]
-        named = {path[0] for is_blanket, path in places if not is_blanket and len(path) > 1}
-        kept = (path for is_blanket, path in places if not is_blanket or path[0] not in named)
-        return tuple(dict.fromkeys((*self.reads, *kept)))
+        """Return the state locations that the deciding subexpressions name, without duplicates."""
+        return tuple(dict.fromkeys((*self.reads, *(path for part in self.parts for path in part.places()))))
 
     def in_short(self) -> str:
         """Format only this condition, without quantifier bindings or sub-explanations, to embed in a larger one."""
@@ -85,7 +87,7 @@ class Reason:
 
     def negated(self) -> Reason:
         """Return the explanation of the negated expression."""
-        return replace(self._negated_text(), evidence=self.evidence)
+        return replace(self._negated_text(), evidence=self.evidence, conditions=self.conditions)
 
     def _negated_text(self) -> Reason:
         source = self.whole and _negation(self.whole)
@@ -124,10 +126,3 @@ def _distinct_lines(parts: tuple[Reason, ...]) -> list[str]:
         return is_false_test and any(subject in other.line() for other in parts if not other.text.endswith(" is None"))
 
     return list(dict.fromkeys(part.line() for part in parts if not is_guard(part)))
-
-
-def with_explanation(trace: Trace, reason: Reason | None, *notes: str) -> Trace:
-    """Return the trace with the explanation of its violation and any further notes attached."""
-    if reason is None:
-        return replace(trace, reasons=notes)
-    return replace(trace, reasons=(*reason.lines(), *notes), decided_by=reason.places())

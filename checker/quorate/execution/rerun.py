@@ -13,12 +13,13 @@ from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
+from quorate.execution.causes.explanation import with_notes
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.explain_property import explain_property
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.reason import Reason, with_explanation
+from quorate.execution.reason import Reason
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,
@@ -317,8 +318,8 @@ class _Rerunner:
             if other.kind == "invariant" and other != prop and not all(self._holds(run, other, view) for view in before)
         ]
         excluded = [describe_note(CtiExcludedBy(tuple(others)))] if others else []
-        reason = explain_property(prop, *views) or Reason(prop.name)
-        return Still(with_explanation(self.trace(run, "induction", prop.name), reason, *excluded))
+        reason = explain_property(prop, *views)
+        return Still(with_notes(self.trace(run, "induction", prop.name, reason=reason), *excluded))
 
     def _check_recoverable(self, prop: Property, run: Execution) -> RerunOutcome:
         hit = can_reach(
@@ -348,7 +349,7 @@ class _Rerunner:
         loop = self.recorded.loop
         if loop is not None and (action := self._starved_action(run, loop)) is not None:
             return self._not_reproduced(run, reasons.LoopIsUnfair(step_label(self.model, action)))
-        return Still(with_explanation(self.trace(run, prop.kind, prop.name, loop=loop), None, describe_note(violation)))
+        return Still(with_notes(self.trace(run, prop.kind, prop.name, loop=loop), describe_note(violation)))
 
     # -- lassos
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from quorate.execution.deciding_cells import exact_location, find_reads, state_location
+from quorate.execution.expression_reads import exact_location, find_reads, state_location
 from quorate.execution.expression_text import SourcePrinter, parenthesize_operand
 from quorate.execution.expression_values import NEGATED_OPERATORS, Comprehension, EvalFailure, show_value, try_eval
 from quorate.language.milestones import MilestoneTemplate, milestone_templates

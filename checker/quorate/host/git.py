@@ -39,6 +39,12 @@ def is_cut_off(folder: Path, commit: str) -> bool:
     return _text(folder, "rev-parse", "--is-shallow-repository") == "true" and not find_commit(folder, f"{commit}^")
 
 
+def has_edited_sources(folder: Path) -> bool:
+    """Return True if a Python file or a suite in the repository is new, or differs from the last commit."""
+    options = ("--no-optional-locks", "status", "--porcelain", "--untracked-files=all")
+    return bool(_text(folder, *options, "--", ":/*.py", ":/*.toml", ":(top,exclude)*quorate-out/*"))
+
+
 def is_ignored(path: Path) -> bool:
     return bool(_text(path.parent, "check-ignore", "--", path.name))
 

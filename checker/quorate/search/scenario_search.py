@@ -20,11 +20,10 @@ from quorate.data.reasons.vacuous import ScenarioStepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
+from quorate.execution.causes.explanation import with_explanation, with_notes
 from quorate.execution.conditions import condition_holds
 from quorate.execution.explain_property import explain_property
-from quorate.execution.milestones import with_milestones
 from quorate.execution.property_read_set import with_property_info
-from quorate.execution.reason import Reason, with_explanation
 from quorate.execution.step_patterns import parse_step_patterns
 from quorate.language.model import Model
 from quorate.language.parsing.steps import ParsedCall
@@ -176,19 +175,20 @@ class ScenarioRestriction:
     def truncate_trace(self, trace: Trace, prop: Property) -> Trace:
         """Return the prefix of a trace of `model` that ends where `prop` is violated or, for a goal, reached."""
         full, model = self.strip_trace(trace), self.original
-        views = [model._interpreter.at(model._interpreter.state_from_data(step.state)) for step in full.steps]
+        states = [model._interpreter.state_from_data(step.state) for step in full.steps]
+        views = list(map(model._interpreter.at, states))
         if prop.is_step_invariant:
             last, deciding = len(views) - 1, views[-2:]
         else:
             wanted = prop.kind == "reachable"
             last = next(index for index, view in enumerate(views) if condition_holds(prop, view) == wanted)
             deciding = [views[last]]
-        reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
-        short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1], decided_by=())
-        short = with_property_info(with_milestones(with_explanation(short, reason), reason, views.__getitem__), model)
+        reason = None if prop.kind == "reachable" else explain_property(prop, *deciding)
+        short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1])
+        short = with_property_info(with_explanation(short, reason, model, states[: last + 1]), model)
         if last + 1 == len(full):
             return short
-        return replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))
+        return with_notes(short, describe_note(ScenarioCanContinue()))
 
     def is_incomplete(self, trace: Trace) -> bool:
         """Return True if a trace of the restricted model ends before completing the scenario, which may be impossible

@@ -24,7 +24,7 @@ def render_page(name: str, *, script: str, template_dir: Path | None = None, **v
     The page's Content Security Policy allows only that script, and no external resources. An extension passes the
     folder of its own templates as `template_dir`.
     """
-    code = read_asset(script)
+    code = read_asset("lanes.js") + read_asset(script)
     digest = base64.b64encode(hashlib.sha256(code.encode()).digest()).decode()
     values |= {"style": Markup(palette_css() + read_asset("page.css")), "script": Markup(code), "script_digest": digest}
     return _environment(template_dir).get_template(name).render(values)

@@ -14,6 +14,7 @@ from quorate.language.model import Model
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.state_table import StateTable, build_state_tables
 from quorate_reports.html.timeline import TimelineEntry, build_timeline
 from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
@@ -84,6 +85,8 @@ def trace_to_html(trace: Trace, shown: StateView | None = None) -> str:
         model=printable(trace.model),
         parameters=[(printable(name), format_value(value)) for name, value in trace.parameters.items()],
         view=view,
+        # A saved trace may be older than the current commit.
+        provenance=describe_provenance(),
         data=embedded_json({view.name: view.data}),
     )
 

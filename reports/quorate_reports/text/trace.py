@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Callable, Mapping, Sequence
 
@@ -85,12 +86,15 @@ def write_explanation(page: TextPage, trace: Trace) -> None:
     for reason in trace.reasons:
         text = printable(reason)
         shown = text if len(text) <= budget else f"{text[:budget]}…"
-        for line in textwrap.wrap(shown, max(20, page.width - 2 - len(hang)), break_on_hyphens=False):
+        # Details have their own indentation. Older traces list them under the first line.
+        margin = " " * (len(shown) - len(shown.lstrip()))
+        if trace.summary or trace.kind == "deadlock":
+            prefix, hang = margin, f"{margin}  "
+        if len(shown) > page.width - 2 - len(hang):
+            shown = re.sub(" {3,}", "  ", shown)
+        for line in textwrap.wrap(shown.lstrip(), max(20, page.width - 2 - len(hang)), break_on_hyphens=False):
             page.line((prefix, DIM), line, indent=2, wraps=False)
             prefix = hang
-        if trace.kind == "deadlock":
-            # Its reasons are separate sentences, not a list under the first.
-            prefix = ""
         budget -= len(text)
         if budget <= 0:
             return

@@ -7,68 +7,93 @@ from typing import Any, NamedTuple
 
 from quorate.data.errors import join_names
 from quorate.data.trace import StatePath
+from quorate.execution.causes.cells import StateCell, variable_cell
+from quorate.execution.causes.value_lines import cell_name, cells_along
 from quorate.execution.expression_values import show_value
-from quorate.language.state import Transition, value_to_data
-from quorate.language.types import MapValue, SeqValue
+from quorate.language.state import State, Transition, value_to_data
+from quorate.language.types import SeqValue
 
 MAX_NAMED_EFFECTS = 2
-MAX_PHRASE_CHARS = 120
+MAX_PHRASE_CHARS = 140
 MAX_VALUE_CHARS = 80
 
 
 class EffectDifference(NamedTuple):
-    """A verb phrase about the old version's step, and the `cell` that it concerns, which is empty for a message."""
+    """What a step does `now` and what it did `before`, as verb phrases. `contrast` abridges `before` for use directly
+    after `now`. `cell` is empty for a message."""
 
-    phrase: str
+    now: str
+    before: str
+    contrast: str = ""
     cell: StatePath = ()
 
 
-def compare_effects(old: Transition, new: Transition, variables: Sequence[str]) -> list[EffectDifference]:
-    """Return the differences in the given `variables` and in the messages sent."""
+def compare_effects(old: Transition, new: Transition, start: State, variables: Sequence[str]) -> list[EffectDifference]:
+    """Return the differences in the given `variables` and in the messages sent, for a step from the state `start`."""
     assert old.state is not None
     assert new.state is not None
-    cells = [found for name in variables for found in _compare_cells((name,), old.state[name], new.state[name])]
-    return [*cells, *map(EffectDifference, _compare_sends(old.sent, new.sent))]
+    differences: list[EffectDifference] = []
+    for name in variables:
+        first, before, after = (variable_cell(name, s._types[name], s[name]) for s in (start, old.state, new.state))
+        differences += _compare_cells(first, before, after)
+    return [*differences, *_compare_sends(old.sent, new.sent)]
 
 
-def describe_effects(differences: Sequence[EffectDifference]) -> str:
-    phrases = [difference.phrase for difference in differences[:MAX_NAMED_EFFECTS]]
-    if sum(map(len, phrases)) > MAX_PHRASE_CHARS:
-        del phrases[1:]
-    return ", and ".join(phrases) or "left other messages in the network"
+def combine_effects(differences: Sequence[EffectDifference]) -> EffectDifference:
+    """Join the first few differences. Generated variables are not named."""
+    named = [each for each in differences if not (each.cell and each.cell[0].startswith("_"))][:MAX_NAMED_EFFECTS]
+    if not named:
+        return EffectDifference("has another effect", "led to a different state")
+    if len(named) == 1 or sum(len(each.now + each.before) for each in named) > MAX_PHRASE_CHARS:
+        return named[0]
+    return EffectDifference(" and ".join(each.now for each in named), " and ".join(each.before for each in named))
 
 
-def _compare_cells(path: StatePath, old: Any, new: Any) -> Iterator[EffectDifference]:
-    if value_to_data(old) == value_to_data(new):
+def _compare_cells(start: StateCell, old: StateCell, new: StateCell) -> Iterator[EffectDifference]:
+    if value_to_data(old.value) == value_to_data(new.value):
         return
-    if isinstance(old, MapValue) and isinstance(new, MapValue) and list(map(repr, old)) == list(map(repr, new)):
-        for (key, before), after in zip(old.items(), new.values(), strict=True):
-            yield from _compare_cells((*path, show_value(key)), before, after)
+    is_short = max(len(show_value(old.value)), len(show_value(new.value))) <= MAX_VALUE_CHARS
+    keys = [child.path for child in new.children()]
+    if keys and keys == [child.path for child in old.children()] and not (is_short and isinstance(new.value, SeqValue)):
+        for before, after in zip(old.children(), new.children(), strict=True):
+            yield from _compare_cells(start, before, after)
         return
-    name = path[0] + "".join(f"[{key}]" for key in path[1:])
-    if max(len(show_value(old)), len(show_value(new))) <= MAX_VALUE_CHARS:
-        yield EffectDifference(f"left {name} = {show_value(old)} (now {show_value(new)})", path)
-    elif isinstance(old, SeqValue) and isinstance(new, SeqValue) and len(old) == len(new):
-        for index, (before, after) in enumerate(zip(old, new, strict=True)):
-            yield from _compare_cells((*path, str(index)), before, after)
-    elif isinstance(old, SeqValue) and isinstance(new, SeqValue):
-        yield EffectDifference(f"left len({name}) = {len(old)} (now {len(new)})", path)
+    *_, initial = cells_along(start, new.path)
+    values: tuple[Any, ...] = initial.value if initial.path == new.path else ..., old.value, new.value
+    name = cell_name(new)
+    if is_short:
+        yield _assignment(name, *map(show_value, values))._replace(cell=new.path)
+    elif all(isinstance(value, SeqValue) for value in values):
+        yield _assignment(f"len({name})", *(str(len(value)) for value in values))._replace(cell=new.path)
     else:
-        yield EffectDifference(f"left another value in {name}", path)
+        yield EffectDifference(f"ends with one value in {name}", "ended with another", "with another", new.path)
 
 
-def _compare_sends(old: Sequence[Any], new: Sequence[Any]) -> Iterator[str]:
+def _assignment(name: str, initial: str, old: str, new: str) -> EffectDifference:
+    if new == initial:
+        return EffectDifference(f"leaves {name} at {new}", f"set {name} to {old}", f"it set it to {old}")
+    if old == initial:
+        return EffectDifference(f"sets {name} to {new}", f"left {name} at {old}", f"it stayed {old}")
+    return EffectDifference(f"sets {name} to {new}", f"set {name} to {old}", f"to {old}")
+
+
+def _compare_sends(old: Sequence[Any], new: Sequence[Any]) -> Iterator[EffectDifference]:
     only_old = [message for message in old if value_to_data(message) not in map(value_to_data, new)]
     only_new = [message for message in new if value_to_data(message) not in map(value_to_data, old)]
     if only_old and only_new and _tag(only_old[0]) == _tag(only_new[0]):
+        tag = _tag(only_old[0])
         before, after = _fields(only_old[0]), _fields(only_new[0])
         was = join_names([field for field in before if field not in after]) or "fewer fields"
-        now = join_names([field for field in after if field not in before])
-        yield f"sent {_tag(only_old[0])} with {was}" + (f" (now {now})" if now else "")
+        now = join_names([field for field in after if field not in before]) or "fewer fields"
+        yield EffectDifference(f"sends {tag} with {now}", f"sent {tag} with {was}", f"with {was}")
+    elif only_old and only_new:
+        yield EffectDifference(f"sends {_tag(only_new[0])}", f"sent {_tag(only_old[0])}")
     elif only_old:
-        yield f"sent {_tag(only_old[0])}" + (f" (now {_tag(only_new[0])})" if only_new else " (now nothing)")
+        tag = _tag(only_old[0])
+        omitted = show_value(only_old[0]) if tag in map(_tag, new) else tag
+        yield EffectDifference(f"does not send {omitted}", f"sent {omitted}", "it did")
     elif only_new:
-        yield f"did not send {show_value(only_new[0])}"
+        yield EffectDifference(f"sends {show_value(only_new[0])}", "did not send that message", "it did not")
 
 
 def _tag(message: Any) -> str:

@@ -10,7 +10,17 @@ from typing import Any
 
 from quorate.data.divergence import EditedLine, VersionDivergence
 from quorate.data.errors import Span
-from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace, UnhandledMessage
+from quorate.data.trace import (
+    DETAIL_PREFIX,
+    VIOLATED_HEADING,
+    Data,
+    Fault,
+    Source,
+    StatePath,
+    StepData,
+    Trace,
+    UnhandledMessage,
+)
 from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
 from quorate.host.files import portable_path, safe_file_name
 
@@ -93,6 +103,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "kind": read_field(data, "kind", str),
         "property": read_field(data, "property", str, optional=True),
         "reasons": tuple(map(_fix_legacy_heading, read_strings(data, "reasons"))),
+        "summary": _read_summary(data),
         "decided_by": read_decided_by(data),
         "reproduce": read_field(data, "reproduce", str, optional=True),
         "source": source_from_data(data),
@@ -110,6 +121,13 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "nearest_state": read_field(data, "nearest_state", dict, optional=True),
         "divergence": _divergence_from_data(read_field(data, "divergence", dict, optional=True)),
     }
+
+
+def _read_summary(data: Mapping[str, Any]) -> str:
+    if not any(line.startswith(DETAIL_PREFIX) for line in read_strings(data, "reasons")):
+        return ""
+    explanation: str = read_field(data, "explanation", str, optional=True) or ""
+    return explanation.partition("\n")[0]
 
 
 def _step_to_data(step: StepData) -> dict[str, Any]:

@@ -15,11 +15,11 @@ from quorate.data.reasons.trace_notes import (
     describe_note,
 )
 from quorate.data.trace import Trace
+from quorate.execution.causes.explanation import with_notes
 from quorate.execution.conditions import condition_holds, find_condition_fault
 from quorate.execution.explain_property import explain_property
 from quorate.execution.expression_values import show_value
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
-from quorate.execution.reason import Reason, with_explanation
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.language.generated_steps import step_label
 from quorate.language.model import Model
@@ -58,9 +58,9 @@ class LassoReplay:
             raise self.replay.mismatch(
                 f"{prop.name} is unreachable in the kernel from a state where it holds in Python"
             )
-        reason = explain_property(prop, self.model._interpreter.at(states[-1])) or Reason(prop.name)
-        trace = self.replay.build_trace("recoverable", prop.name, states)
-        return with_explanation(trace, reason, describe_note(UnrecoverableStates(count)))
+        reason = explain_property(prop, self.model._interpreter.at(states[-1]))
+        trace = self.replay.build_trace("recoverable", prop.name, states, reason=reason)
+        return with_notes(trace, describe_note(UnrecoverableStates(count)))
 
     def lasso_trace(self, prop: Property, lasso: Lasso) -> Trace:
         """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""
@@ -93,7 +93,7 @@ class LassoReplay:
             raise self.replay.mismatch(f"an execution violates {prop.name} in the kernel, but not in Python")
         run = self.replay.replay_path(states[: entry + 1]).extended(*steps)
         trace = self.replay.participants.trace(prop.kind, prop.name, run, loop=loop)
-        return with_explanation(trace, None, describe_note(reason))
+        return with_notes(trace, describe_note(reason))
 
     def decode_states(self, ids: tuple[int, ...]) -> list[State]:
         return self.replay.restore_versions([self.replay.decode(words) for words in self.search.concrete_path(ids)])

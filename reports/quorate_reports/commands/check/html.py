@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import PurePath
+from pathlib import Path, PurePath
 
 from markupsafe import Markup
 
@@ -16,8 +17,10 @@ from quorate.data.results import CheckResult, PropertyResult, action_labels
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.language.model import Model
+from quorate.language.source.locations import is_library_path
 from quorate_reports.commands.check.plots import depth_histogram, proportion_bar
 from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.traces import build_trace_views
 from quorate_reports.text.coverage import suspicious_conditions
 from quorate_reports.text.details import detailed_verdict, verdict_remark
@@ -130,7 +133,14 @@ def check_to_html(
         traces=views,
         data=embedded_json({view.name: view.data for view in views}),
         reproduce=printable(reproduce),
+        provenance=describe_provenance(() if model is None else _source_files(model)),
     )
+
+
+def _source_files(model: Model) -> list[Path]:
+    """Return the file of the most derived class that Quorate did not generate, if there is one."""
+    files = (getattr(sys.modules.get(cls.__module__), "__file__", None) for cls in type(model).__mro__)
+    return [Path(file) for file in files if file and not is_library_path(file)][:1]
 
 
 def collect_traces(result: CheckResult) -> list[Trace]:
@@ -176,7 +186,9 @@ def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, .
     unsolved = (
         f"z3 was inconclusive: {printable(proof.reason)}" if proof is not None and gave_up and proof.reason else ""
     )
-    return tuple(text for text in (verdict_remark(item), inconclusive, unsolved) if text)
+    used = proof.lemmas if proof is not None and proof.status == "inductive" else ()
+    lemmas = f"proved with {', '.join(used)}" if used else ""
+    return tuple(text for text in (verdict_remark(item), inconclusive, unsolved, lemmas) if text)
 
 
 def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:

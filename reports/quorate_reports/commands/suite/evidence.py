@@ -10,7 +10,7 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.data.errors import Exit
+from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
 from quorate_reports.commands.suite.scopes import (
@@ -138,10 +138,26 @@ class PropertyEvidence:
             words += ["and" if options and integers.fixed else "", options]
         is_weaker = self._is_lost and not integers.is_any_size
         failures = {kind for scope in self._proofs for kind in scope.possible_failures}
-        caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
-        if len(self._options) > MAX_OPTIONS_WIDTH:
-            caveats += ", with the listed options"
+        limits = self._free_limits() if integers.is_any_size else []
+        if limits:
+            words.insert(1, f"and any {join_names(limits)}")
+        caveats = format_proof_caveats(failures, is_bounded=not limits and any(scope.bounds for scope in self._proofs))
         return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
+
+    def _free_limits(self) -> list[str]:
+        """Return the parameters in the bounds of the general proofs, if those cover every value of every bound."""
+        limits: list[str] = []
+        for outcome, claim in self.findings:
+            if claim.evidence is EvidenceKind.PROVED and claim.scope in self._proofs and claim.scope.bounds:
+                bounds = (
+                    [bound for bound in outcome.proof.bounds if not bound.lifted_by]
+                    if outcome.proof is not None
+                    else []
+                )
+                if not bounds or not all(bound.varies_with for bound in bounds):
+                    return []
+                limits += (name for bound in bounds for name in bound.varies_with)
+        return list(dict.fromkeys(limits))
 
     @property
     def _is_proved_generally(self) -> bool:

@@ -14,9 +14,11 @@ from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.lost_proof import obligation_traces
+from quorate_reports.commands.suite.proof_sections import proof_sections
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
 from quorate_reports.html.traces import TraceView, build_trace_views
 from quorate_reports.text.console import BAD, GOOD, WARN
@@ -127,6 +129,8 @@ def render_suite_page(report: SuiteReport) -> str:
         known_violations=known,
         variants=variants,
         groups=list(_check_groups(report.outcomes, links)),
+        proofs=list(proof_sections(report.outcomes)),
+        provenance=describe_provenance(dict.fromkeys(outcome.check.origin.suite for outcome in report.outcomes)),
         tones=CSS_CLASSES,
         marks=VERDICT_MARKS,
         reproduce=printable(report.reproduce),

@@ -45,7 +45,8 @@ def _code_block(lines: list[str], language: str = "") -> str:
 def _summary_items(report: SuiteReport) -> Iterator[str]:
     for row in report.summary.rows:
         assumptions = f" ({row.assumptions})" if row.assumptions else ""
-        yield f"* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}"
+        indent = "  " if row.is_secondary else ""
+        yield f"{indent}* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}"
     changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.result.changes]
     yield from (f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes()))
 

@@ -29,6 +29,8 @@ class SummaryRow:
     verdict: str
     style: str
     assumptions: str
+    is_secondary: bool = False
+    """True if the row is about the property of the row above it, in another model."""
 
 
 @dataclass(frozen=True)
@@ -112,17 +114,24 @@ def _is_represented_by(evidence: PropertyEvidence, base: PropertyEvidence) -> bo
 def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     """Yield a row per highlighted property. A model's other properties share a row if their verdicts are the same."""
     labels = _model_labels(evidence)
-    lines_per_property = Counter(item.name for item in evidence)
     groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
     for item in evidence:
         has_own_row = item.name in item.check.origin.highlight or item.strongest is EvidenceKind.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
         groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
-    for (label, _, verdict, style, assumptions), (first, *others) in groups.items():
+    by_title: dict[object, list[SummaryRow]] = {}
+    for number, ((label, _, verdict, style, assumptions), (first, *others)) in enumerate(groups.items()):
         title = f"{label}, {len(others) + 1} properties" if others else f"{label} {first.name}"
-        if custom := first.check.origin.notes.titles.get(first.name):
-            title = custom if lines_per_property[first.name] == 1 else f"{custom} ({label})"
-        yield SummaryRow(printable(title), printable(verdict), style, printable(assumptions))
+        custom = "" if others else first.check.origin.notes.titles.get(first.name, "")
+        # A violation keeps its full title, because a brief summary shows only violations.
+        namesakes = [item for item in evidence if item.name == first.name]
+        if custom and namesakes[1:] and any(item.strongest is EvidenceKind.VIOLATED for item in namesakes):
+            custom = f"{custom} ({label})"
+        rows = by_title.setdefault((first.name, custom) if custom else number, [])
+        title = f"in {label}" if rows else custom or title
+        rows.append(SummaryRow(printable(title), printable(verdict), style, printable(assumptions), bool(rows)))
+    for rows in by_title.values():
+        yield from rows
 
 
 def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:

@@ -63,12 +63,9 @@ def without_actor(arguments: Mapping[str, Data], actor: str) -> dict[str, Data]:
     return dict(items[1:] if items and str(items[0][1]) == actor_key(actor) else items)
 
 
-def shared_lane_name(trace: Trace, steps: Sequence[StepData], taken: Sequence[str]) -> str:
-    """Return a name that is not `taken` for the lane of `steps`, which have neither a node nor an actor: their actions
-    if there are at most two, or else the model."""
-    actions = dict.fromkeys(step.action or "" for step in steps)
-    listed = ", ".join(actions) if len(actions) <= 2 and not any(step.title for step in steps) else ""
-    return next((name for name in (listed, trace.model) if name and name not in taken), "environment")
+def shared_lane_name(trace: Trace, taken: Sequence[str]) -> str:
+    """Return a name that is not `taken` for the unnamed party that exchanges messages with the nodes."""
+    return "environment" if trace.model in taken else trace.model
 
 
 def _infer_actors(trace: Trace) -> list[str]:

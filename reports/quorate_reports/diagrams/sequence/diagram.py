@@ -135,7 +135,7 @@ class MessageArrow:
     """The handler that ignores the message or, if `is_rejected`, whose guard is false for it."""
     is_rejected: bool = False
     is_deciding: bool = False
-    """True if a new step, the violating step or a last write receives the message. Its fields are all shown."""
+    """True if a new, violating or repeating step or a last write receives the message. All its fields are shown."""
 
     @property
     def outcome(self) -> str:
@@ -275,13 +275,13 @@ class _DiagramBuilder:
         )
 
     def _build_lanes(self) -> list[Lane]:
-        """Return a lane per node and actor, one for the steps that fit on no other lane, and the variable lanes."""
+        """Return a lane per node and actor, one for the messages of no node, and the variable lanes."""
         lanes = [Lane(printable(name), name in self.node_lanes) for name in (*self.node_lanes, *self.actor_lanes)]
         variables = [Lane(tracked.name, False, tracked) for tracked in self.lane_state.shared]
         if not lanes:
             return [Lane(printable(self.trace.model), False), *variables]
-        if steps := [step for step in self.steps[1:] if self._is_nodeless(step) and not step.is_tick]:
-            name = shared_lane_name(self.trace, steps, [lane.name for lane in (*lanes, *variables)])
+        if any(self._is_nodeless(step) and (_has_messages(step) or step.read) for step in self.steps[1:]):
+            name = shared_lane_name(self.trace, [lane.name for lane in (*lanes, *variables)])
             lanes.append(Lane(printable(name), False))
         return [*lanes, *variables]
 
@@ -306,7 +306,7 @@ class _DiagramBuilder:
         return step.node not in self.trace.lanes and not step.actor and not _is_network_fault(step)
 
     def _step_lane(self, number: int) -> int | None:
-        """Return the lane index of step `number`, or None for the initial state and for network steps."""
+        """Return the lane index of step `number`, or None for the initial state and for a step of no node."""
         step, first_extra = self.steps[number], len(self.node_lanes) + len(self.actor_lanes)
         if step.node in self.node_lanes:
             return self.node_lanes[step.node]
@@ -317,7 +317,7 @@ class _DiagramBuilder:
         # A clock tick is drawn on the lane of the time.
         if self.lanes[first_extra].variable is None and not step.is_tick:
             return first_extra
-        return next(iter(self._written_lanes(number, self.lanes)), None)
+        return next(iter(self._written_lanes(number, self.lanes)), None) if step.is_tick else None
 
     def _node_lane(self, value: Data) -> int | None:
         """Return the lane index of the node that `value` names, or None."""
@@ -432,7 +432,8 @@ class _DiagramBuilder:
 
     def _is_deciding(self, number: int) -> bool:
         is_marked = self.trace.is_new_step(number) or number in self.lane_state.last_writes
-        return is_marked or self._row_highlight(number) != "plain"
+        repeats = self.trace.returns() and number > (self.trace.loop or 0)
+        return is_marked or repeats or self._row_highlight(number) != "plain"
 
     def _arrow_ends(self, edge: MessageEdge) -> tuple[int | None, int | None]:
         """Return the lanes of a message's sender and of its receiver or addressee, each None if unknown."""

@@ -58,7 +58,7 @@ def new_step_mark() -> ShapeBlock:
 
 def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> ShapeBlock:
     """Return a message's type and fields, and what became of it unless it was simply delivered."""
-    is_shortened = arrow.status == "kept" or (text_width(arrow.fields) > MAX_FIELD_CHARS and not arrow.is_deciding)
+    is_shortened = not arrow.is_deciding and (arrow.status == "kept" or text_width(arrow.fields) > MAX_FIELD_CHARS)
     fields = arrow.short_fields if is_shortened else arrow.fields
     parts = [
         paragraph(arrow.tag, width, "message"),
@@ -104,8 +104,7 @@ def _value_label(value: LaneValue, lane_name: str, width: float) -> ShapeBlock:
         title = _badge(name, "", width, is_blamed=True) if is_blamed_whole else paragraph(name, width, "soft")
         return flow([title, flow(cells, width, 0, 2)], width, 4, 1)
     if value.kind == "enum":
-        is_self_explanatory = value.text not in ("True", "False", "None")
-        text = value.text if is_self_explanatory else f"{name} {value.text}".lstrip()
+        text = value.text if value.is_self_explanatory else f"{name} {value.text}".lstrip()
         if value.is_blamed:
             return _badge("", text, width, is_blamed=True)
         return framed(paragraph(text, width - 10), f"member {shade_class(value)}")

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from quorate.data.trace import StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
-from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_blank, is_enum
+from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
 from quorate_reports.diagrams.sequence.last_writes import last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
@@ -21,11 +21,10 @@ __all__ = ["Cell", "LaneState", "LaneValue"]
 
 MAX_NODE_VALUES = 5
 """The number of values on a node's lane, unless the user or the model asks for more."""
-MAX_FALLBACK_VALUES = 3
-"""The number of values on a node's lane if the property reads none of them."""
 MAX_VARIABLE_LANES = 4
 MAX_CONTEXT_LANES = 3
-"""Shared variables that the property does not read get lanes only if there are then at most this many."""
+MAX_LANES = 7
+"""Shared variables that the property does not read get lanes up to this total, or up to `MAX_CONTEXT_LANES`."""
 MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
@@ -197,7 +196,7 @@ class LaneState:
         return bool(tracked.deciding_parts(self._trace.decided_by))
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
-        """Choose the requested values, or else those that the property reads, or else those that change."""
+        """Choose the requested values, or else those that the property reads and then those that change."""
         if self._requested:
             return [group for name in self._requested for group in self._per_node.get(name, ())]
         read = [group for name in self._read for group in self._per_node.get(name, ())]
@@ -209,15 +208,11 @@ class LaneState:
         chosen = _add_while_room(chosen, [group for group in others if group[0].label in stamps], MAX_NODE_VALUES)
         others = [group for group in others if group not in chosen]
         enums = [group for group in others if self._is_enum(group)]
-        if not any(tracked.ever_changes for group in chosen for tracked in group):
-            colors = _add_while_room([], enums, 1)
-            others = [group for group in others if group not in colors]
-            return [*chosen, *_add_while_room(colors, others, MAX_FALLBACK_VALUES)]
-        if len(enums) == 1 and not any(map(self._is_enum, chosen)):
-            # The only enum is the node's role or phase, and a color takes no space.
-            chosen += enums
-        # A party's variables would otherwise have no lane at all.
-        return _add_while_room(chosen, [g for g in others if g[0].party and g not in chosen], MAX_FALLBACK_VALUES)
+        if not any(map(self._is_enum, chosen)):
+            # An enum is usually the node's role or phase, and a color takes no space.
+            chosen += _add_while_room([], enums, 1)
+        # The cause of a violation is often in a variable that the property does not read.
+        return _add_while_room(chosen, [group for group in others if group not in chosen], MAX_NODE_VALUES)
 
     def _is_enum(self, group: Sequence[TrackedVariable]) -> bool:
         return is_enum((value for tracked in group for value in tracked.history), self._trace.lanes)
@@ -237,7 +232,7 @@ class LaneState:
     # -- the lanes of shared variables
 
     def _select_shared(self) -> list[TrackedVariable]:
-        """Choose the requested values, those that the property reads, and the other changing ones if they all fit."""
+        """Choose the requested values, those that the property reads, and the other changing ones that fit."""
         shared = [name for name in self._variables if name not in self._per_node]
         lanes = list[TrackedVariable]()
         wanted = [name for name in (*self._requested, *self._read) if name in shared]
@@ -251,8 +246,11 @@ class LaneState:
         # A variable that only faults change is a fault budget, and the faults themselves are drawn.
         rows = [number for number, step in enumerate(self._trace.steps) if step.failure is None]
         context = [leaf for leaf in others if any(map(leaf.changes_at, rows)) and not self._requested]
-        if len(lanes) + len(context) <= MAX_CONTEXT_LANES and all(leaf.width <= MAX_CONTEXT_WIDTH for leaf in context):
-            lanes += context
+        narrow = [leaf for leaf in context if leaf.width <= MAX_CONTEXT_WIDTH]
+        # If not all fit, those that change most often tell most of the story.
+        narrow.sort(key=lambda leaf: -sum(map(leaf.changes_at, rows)))
+        room = max(MAX_CONTEXT_LANES, MAX_LANES - len(self._owners)) - len(lanes)
+        lanes += [leaf for leaf in context if leaf in narrow[: max(0, room)]]
         # A single lane for the time replaces the lanes of all timers.
         return [TrackedVariable((TIME_VAR,), TIME_VAR, self._view.clock), *lanes] if self._view.clock else lanes
 
@@ -260,7 +258,7 @@ class LaneState:
         """Return the first form of a variable that fits: its components, the whole, or the deciding components."""
         variable, is_requested = self._variables[name], name in self._requested
         leaves = [leaf for leaf in variable.leaves() if self._matters(leaf)]
-        if not leaves and not is_requested and is_blank(variable.history[0]):
+        if not leaves and not is_requested:
             return []
         deciding = [leaf for leaf in leaves if self._decides(leaf)]
         for lanes in (leaves, [variable], deciding):
@@ -286,8 +284,7 @@ def _with_edited_cells(trace: Trace) -> Trace:
         trace = replace(trace, decided_by=(*divergence.cells, *trace.decided_by))
     names = list(dict.fromkeys(path[0] for path in divergence.cells))[:MAX_EDITED_VARIABLES]
     if not trace.diagram_variables:
-        # A failed assertion has no property whose variables could be drawn.
-        return replace(trace, reads=trace.reads or tuple(names))
+        return replace(trace, reads=(*trace.reads, *names))
     return replace(trace, diagram_variables=tuple(dict.fromkeys((*trace.diagram_variables, *names))))
 
 

@@ -50,6 +50,11 @@ class LaneValue:
     """The record fields that each cell of a sequence shows."""
     is_last_write: bool = False
 
+    @property
+    def is_self_explanatory(self) -> bool:
+        """True for a member such as LEADER that describes the lane's own node, unlike `view[p1]`."""
+        return self.text not in ("True", "False", "None") and "[" not in self.variable
+
 
 class ValueStyle:
     """The kind and the shades that the values with one label share on all lanes.

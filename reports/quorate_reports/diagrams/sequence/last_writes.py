@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from quorate.data.trace import Data, StatePath, Trace
-from quorate_reports.diagrams.sequence.tracked_variables import messages_in, record_fields
+from quorate_reports.diagrams.sequence.tracked_variables import is_same_key, messages_in, record_fields
 from quorate_reports.text.values import format_value
 
 LAST_WRITE = "last write of a deciding value"
@@ -37,7 +37,7 @@ def _cell(state: Data, path: StatePath) -> object:
     """Return the value at a path, or `ABSENT`. The value of a set's member or of a network's message is itself."""
     value = state.get(path[0], ABSENT)
     for key in path[1:]:
-        value = _children(value).get(key, ABSENT)
+        value = next((child for text, child in _children(value).items() if is_same_key(key, text)), ABSENT)
     return value
 
 

@@ -213,9 +213,10 @@ class _LayoutPass:
         # The label of a call is above its arrow, which may point left.
         gap = lane - 1 if row.callee is not None and row.callee < lane else lane
         label = step_label(row, self.widths[gap]) if row.lane is not None or row.failure != "loss" else ShapeBlock()
-        is_cut = row.lane is None and row.failure in ("partition", "heal")
+        # A step of no node is a line across the lanes.
+        is_cut = row.lane is None and row.failure not in ("loss", "duplication")
         writes = [other for other in row.writes if other != lane and not arrivals and row.lane is not None]
-        reached = [self.diagram.node_lane_count - 1] if is_cut else [*writes, *row.partners]
+        reached = [max((self.diagram.node_lane_count - 1, *row.writes))] if is_cut else [*writes, *row.partners]
         y = max(arrivals, default=self.free[lane] + HALF_LINE)
         if reached and arrivals:
             y = max(self.free) + HALF_LINE
@@ -227,7 +228,9 @@ class _LayoutPass:
         for other in reached:
             self._reserve_line(lane, other, y)
             if is_cut:
-                self.shapes.append(Stroke("cut", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}"))
+                self.shapes.append(
+                    Stroke("cut" if row.failure else "cut global", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}")
+                )
             elif other == row.callee:
                 end = self.lane_xs[other] + (REACH if other < lane else -REACH)
                 self.shapes += call_arrow(x, end, y, is_idle=row.is_idle_call)

@@ -9,7 +9,16 @@ from quorate_reports.diagrams.sequence.diagram import IDLE_CALL, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
-from quorate_reports.diagrams.sequence.shapes import LINE_HEIGHT, Rect, Shape, ShapeBlock, flow, framed, paragraph
+from quorate_reports.diagrams.sequence.shapes import (
+    LINE_HEIGHT,
+    Rect,
+    Shape,
+    ShapeBlock,
+    Stroke,
+    flow,
+    framed,
+    paragraph,
+)
 from quorate_reports.text.nearest_state import NEAREST_STATE
 from quorate_reports.text.values import printable
 
@@ -66,6 +75,8 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     for kind, meaning in (("down", "crashed"), ("apart", "partitioned")):
         if any(outage.kind == kind for outage in diagram.outages):
             yield ShapeBlock(12, LINE_HEIGHT, (Rect(f"life {kind}", 0, 0, 12, LINE_HEIGHT),)), meaning
+    if any(row.lane is None and not row.failure for row in rows[1:]):
+        yield _line([Stroke("cut global", 0, 7, f"h{SAMPLE_WIDTH}")]), "step of no node"
     if any(row.is_guess for row in rows):
         yield _swatch("box guess"), "inferred, not reported"
     unprompted = (row for number, row in enumerate(rows) if number not in diagram.incoming_arrows)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import groupby, pairwise
+from itertools import chain, groupby, pairwise
 
 from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 
@@ -41,14 +41,26 @@ def _turning_points(diagram: SequenceDiagram) -> list[int]:
     points.update((max(writes, default=0), new))
     points.add(diagram.loop or 0)
     while len(points) <= PANEL_COUNT:
-        # A step is worth more in the middle of a long stretch.
+        shown = {member for number in points for member in _deciding_members(diagram, number)}
+        # A step is worth more if it shows a new member, or is in the middle of a long stretch.
         scores = {
-            number: _importance(diagram, number) * min(number - start, end - number)
+            number: (
+                bool(_deciding_members(diagram, number) - shown),
+                _importance(diagram, number) * min(number - start, end - number),
+            )
             for start, end in pairwise(sorted(points))
             for number in range(start + 1, end)
         }
         points.add(max(scores, key=scores.__getitem__))
     return sorted(points)
+
+
+def _deciding_members(diagram: SequenceDiagram, number: int) -> set[tuple[str, str]]:
+    """Return the members that the deciding enums of a lasso have after a step. Its loop cycles through them."""
+    if not diagram.returns:
+        return set()
+    pairs = zip(chain(*diagram.rows[number].lane_values), chain(*diagram.rows[-1].lane_values), strict=True)
+    return {(value.variable, value.text) for value, last in pairs if last.is_blamed and value.kind == "enum"}
 
 
 def _importance(diagram: SequenceDiagram, number: int) -> int:
@@ -72,8 +84,7 @@ def _caption(diagram: SequenceDiagram, numbers: range) -> tuple[str, ...]:
     lines = []
     for lane, group in groupby(events, key=lambda pair: pair[0]):
         texts = _abridged([text for text, _ in groupby(text for _, text in group)], MAX_EVENTS_PER_LINE)
-        # A lane for the steps of no node may be named after them.
-        name = "" if lane is None or texts[0] in diagram.lanes[lane].name else f"{diagram.lanes[lane].name}: "
+        name = "" if lane is None else f"{diagram.lanes[lane].name}: "
         lines.append(name + ", ".join(texts))
     return tuple(_abridged(lines, MAX_CAPTION_LINES))
 
@@ -94,7 +105,8 @@ def _events(diagram: SequenceDiagram, number: int, *, is_last: bool) -> Iterator
         yield f"gets {arrow.tag}"
     if arrow is not None and row.lane is not None:
         enums = [value for value in row.lane_values[row.lane] if value.kind == "enum" and value.is_changed]
-        yield from (f"becomes {value.text}" for value in enums if value.text not in ("True", "False"))
+        for value in (value for value in enums if value.text not in ("True", "False")):
+            yield f"becomes {value.text}" if value.is_self_explanatory else f"{value.variable} becomes {value.text}"
 
 
 def _abridged(items: list[str], limit: int) -> list[str]:

@@ -72,13 +72,13 @@ def _values_so_far(diagram: SequenceDiagram, number: int, lane: int) -> Iterator
 
 
 def _story(diagram: SequenceDiagram, panel: OverviewPanel) -> Iterator[ShapeBlock]:
-    """Yield a panel's caption, the message of its last step if that is new or violating, and its milestones."""
+    """Yield a panel's caption, the message of its last step if that is marked or repeats, and its milestones."""
     steps = f"step {panel.last}" if panel.first == panel.last else f"steps {panel.first} to {panel.last}"
     repeats = diagram.returns and panel.first > (diagram.loop or 0)
     yield paragraph(f"↻ {steps}, in the loop" if repeats else steps, INNER_WIDTH, "new bad" if repeats else "soft")
     yield from (paragraph(line, INNER_WIDTH) for line in panel.caption)
     last = diagram.rows[panel.last]
-    if last.is_new or last.highlight != "plain":
+    if last.is_new or repeats or last.highlight != "plain":
         yield from (message_label(arrow, INNER_WIDTH) for arrow in diagram.incoming_arrows.get(panel.last, ())[:1])
     for row in diagram.rows[panel.first : panel.last + 1]:
         yield from (milestone_label(text, INNER_WIDTH) for text in row.milestones)

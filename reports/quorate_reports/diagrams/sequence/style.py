@@ -42,7 +42,7 @@ def _theme_css(p: Palette) -> str:
 .q .wire {{ stroke: {p.node}; }} .q .tip {{ fill: {p.node}; stroke: {p.node}; }} .q .hollow {{ fill: {p.ground}; }}
 .q .box {{ fill: {p.ground}; stroke: {p.soft}; }} .q .box.fault {{ fill: {p.warn_fill}; stroke: {p.warn}; }}
 .q .apart, .q .cut, .q .stop, .q .ignored .wire, .q .wire.ignored, .q .wire.idle {{ stroke: {p.warn}; }}
-.q .panel {{ fill: none; stroke: {p.line}; }}
+.q .panel {{ fill: none; stroke: {p.line}; }} .q .cut.global {{ stroke: {p.soft}; }}
 .q .panel.bad {{ stroke: {p.bad}; }} .q .panel.edit {{ stroke: {p.warn}; }}
 .q .fate.ignored, .q .stop, .q .new-step, .q .band.edit {{ fill: {p.warn}; }}
 .q .milestone, .q .band.reached {{ fill: {p.milestone}; }} .q .band.here, .q .mark.here {{ fill: {p.node}; }}

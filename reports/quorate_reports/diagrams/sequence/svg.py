@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 
+from quorate.data.trace import VIOLATED_HEADING
 from quorate_reports.diagrams.sequence.arrow_routing import LANE_WIDTH
 from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import shade_class
@@ -64,6 +65,12 @@ def _elements(shapes: Iterable[Shape]) -> list[str]:
     return [shape.to_svg() for shape in shapes]
 
 
+def _reason_line(line: str, width: float) -> ShapeBlock:
+    indent = (len(line) - len(line.lstrip())) * CHAR_PX
+    text = paragraph(line.lstrip(), width - indent, "new bad" if line.startswith(VIOLATED_HEADING) else "")
+    return ShapeBlock(text.width + indent, text.height, tuple(text.at(indent, 0)))
+
+
 class _SvgWriter:
     def __init__(self, diagram: SequenceDiagram, max_width: float, *, standalone: bool) -> None:
         self.diagram, self.standalone = diagram, standalone
@@ -99,10 +106,11 @@ class _SvgWriter:
             *_elements(header.at(MARGIN, 16)),
             f'<g transform="translate(0 {top:.0f})">',
             *_elements([*self._row_bands(), *self._lanes()]),
-            *_elements([*names.at(0, -names.height - 6), *repeated.at(0, self.bottom + 6)]),
+            *_elements(repeated.at(0, self.bottom + 6)),
             *self._arrows(),
             *self._rows(),
             *self._loop_bracket(),
+            *self._movable_header(names),
             *_elements(footer.at(MARGIN, footer_y)),
             "</g>",
             "</svg>",
@@ -151,7 +159,7 @@ class _SvgWriter:
         prefix = paragraph("false:" if diagram.is_false and diagram.reasons else "", self.text_width, "new bad")
         indent = prefix.width and prefix.width + CHAR_PX
         lines = (*diagram.fault_context, *diagram.reasons)
-        reasons = stack((paragraph(line, self.text_width - indent) for line in lines), 3)
+        reasons = stack((_reason_line(line, self.text_width - indent) for line in lines), 3)
         return ShapeBlock(self.text_width, reasons.height, (*prefix.shapes, *reasons.at(indent, 0)))
 
     def _lane_names(self) -> ShapeBlock:
@@ -162,6 +170,13 @@ class _SvgWriter:
         shapes = [shape for x, name in placed for shape in name.at(x - min(name.width / 2, 24), height - name.height)]
         shapes += layout.notes_title.at(layout.notes_x, height - layout.notes_title.height)
         return ShapeBlock(self.width, height, tuple(shapes))
+
+    def _movable_header(self, names: ShapeBlock) -> Iterator[str]:
+        """Yield the names above the lanes on an opaque band, which a page moves down as the reader scrolls."""
+        top = -names.height - 12
+        yield f'<g class="lane-names" data-top="{top:.0f}" data-length="{self.bottom:.0f}">'
+        yield from _elements([Rect("ground", 0, top, self.width, -top), *names.at(0, top + 6)])
+        yield "</g>"
 
     def _row_bands(self) -> Iterator[Shape]:
         """Yield the backgrounds of a lasso's cycle, the highlighted row and the rows with a mark."""

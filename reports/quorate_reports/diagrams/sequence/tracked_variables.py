@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -74,7 +75,7 @@ class TrackedVariable:
         """
         depth = len(self.path)
         specific = (path for path in paths if len(path) > 1 or depth == 1)
-        return [path[depth:] for path in specific if path[:depth] == self.path[: len(path)]]
+        return [path[depth:] for path in specific if all(map(is_same_key, path, self.path))]
 
     @property
     def variable(self) -> str:
@@ -98,6 +99,14 @@ class TrackedVariable:
     def changes_at(self, row: int) -> bool:
         """Return True if the value in `row` differs from the value in the previous row."""
         return row > 0 and self.value_at(row) != self.value_at(row - 1)
+
+
+def is_same_key(key: str, formatted: str) -> bool:
+    """Compare a key of a deciding path with a formatted value, which lacks the type names of its records."""
+    if "(" not in key:
+        return key == formatted
+    tags = re.findall(r"\w+\(", formatted)
+    return re.sub(r"\w+\(", lambda name: name[0] if name[0] in tags else "(", key) == formatted
 
 
 def record_fields(value: Data) -> Mapping[str, Data]:

@@ -148,7 +148,7 @@ class Stepper {
     const row = this.currentRow();
     if (!row || this.overview().getBoundingClientRect().bottom < innerHeight / 2) return;
     const { top, bottom } = row.getBoundingClientRect();
-    const margin = 72; // more than the height of the sticky controls
+    const margin = 104; // more than the height of the sticky controls and lane names
     const limit = innerHeight * (split.matches(".two-columns") ? 0.95 : 0.6); // above the sticky step
     if (top < margin) scrollBy({ top: top - margin, behavior: "instant" });
     else if (bottom > limit) scrollBy({ top: Math.min(bottom - limit, top - margin), behavior: "instant" });

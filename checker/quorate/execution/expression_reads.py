@@ -1,9 +1,9 @@
-"""The state cells that decide an expression's value, down to map entries, sequence elements and record fields."""
+"""The state cells that an expression's source names, down to map entries, sequence elements and record fields."""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import islice
 from types import ModuleType
@@ -17,11 +17,10 @@ from quorate.language.model import Model
 from quorate.language.state import value_to_data
 
 MAX_COUNTED_BINDINGS = 64
-AGGREGATES = ("sum", "min", "max")
 
 
 def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
-    """Yield the state locations that decide an expression, each with as many keys as can be evaluated."""
+    """Yield the state locations that an expression reads, each with as many keys as can be evaluated."""
     parts = list(ast.iter_child_nodes(node))
     if isinstance(node, ast.Call) and (recorded := _recorded_reads(node, env)):
         yield from recorded
@@ -32,29 +31,14 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
     if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
         # A method call reads its receiver.
         parts = [node.func.value, *node.args, *node.keywords]
-    elif isinstance(node, ast.Compare) and (cells := _differing_cells(node, env, printer)):
-        yield from cells
-        sides = (node.left, *node.comparators)
-        parts = [part for side in sides for part in (_indices(side) if state_location(side, env, printer) else [side])]
-        # In `a[: len(b)] == b`, the index reads all of `b`, but only one of its cells decides.
-        others = (path for part in parts for path in find_reads(part, env, printer))
-        yield from (path for path in others if all(cell[: len(path)] != path for cell in cells))
-        return
     elif isinstance(node, ast.Compare) and (member := _tested_member(node, env, printer)):
         yield member
         parts = [node.left, *_indices(node.comparators[0])]
-    elif isinstance(node, ast.Compare) and (counted := counted_bindings(node, env)):
-        comprehension, bindings = counted
-        for binding in bindings:
-            for part in (comprehension.elt, *comprehension.generators):
-                yield from find_reads(part, {**env, **binding}, printer.without(set(binding)))
-        parts = [side for side in (node.left, *node.comparators) if _counted_comprehension(side) is not comprehension]
     elif isinstance(node, Comprehension):
         names = loop_variables(node.generators)
         env, printer = {name: value for name, value in env.items() if name not in names}, printer.without(names)
     elif location := state_location(node, env, printer):
-        indices = _slice_indices(node, env)
-        yield from [(*location, str(index)) for index in indices] if indices else [location]
+        yield location
         parts = list(_indices(node))
     elif isinstance(node, ast.Name):
         yield from printer.reads.get(node.id, ())
@@ -63,11 +47,11 @@ def find_reads(node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> It
 
 
 def _recorded_reads(call: ast.Call, env: dict[str, Any]) -> list[StatePath]:
-    """Return the innermost cells that a helper or an aggregate such as `sum` reads, which its source does not name."""
+    """Return the innermost cells that a helper reads, which its source does not name."""
     views = [value for value in env.values() if isinstance(value, Model)]
     match call:
         case ast.Call(ast.Name(name)) if name not in env:
-            is_opaque = name in AGGREGATES
+            is_opaque = False
         case ast.Call(ast.Attribute(ast.Name(owner))):
             is_opaque = isinstance(env.get(owner), Model | ModuleType)
         case _:
@@ -147,39 +131,6 @@ def _elements(value: Any) -> list[Any] | None:
     return data if isinstance(data, list) else None
 
 
-def _slice_indices(node: ast.AST, env: dict[str, Any]) -> Sequence[int] | None:
-    """Return the indices that a slice selects in its sequence, or None if `node` is not a slice."""
-    if not isinstance(node, ast.Subscript) or not isinstance(node.slice, ast.Slice):
-        return None
-    elements, selection = _elements(try_eval(node.value, env)), try_eval(node.slice, env)
-    return range(len(elements))[selection] if elements is not None and isinstance(selection, slice) else None
-
-
-def _differing_cells(node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> list[StatePath]:
-    """Return the cells in which the sides of `==` or `!=` differ: the first such index of two sequences, or the keys
-    of two maps or records. An index may be one past the end of the shorter sequence."""
-    if len(node.ops) != 1 or not isinstance(node.ops[0], ast.Eq | ast.NotEq):
-        return []
-    sides = node.left, node.comparators[0]
-    values = [try_eval(side, env) for side in sides]
-    left, right = map(_elements, values)
-    cells: list[StatePath] = []
-    if left is None or right is None:
-        keys = _differing_keys(*map(_as_data, values))
-        for location, is_exact in (_locate(side, env, printer) for side in sides):
-            cells += [(*location, key) if is_exact else location for key in keys if location]
-    elif left != right:
-        common = min(len(left), len(right))
-        position = next((index for index in range(common) if left[index] != right[index]), common)
-        for side in sides:
-            (location, is_exact), indices = _locate(side, env, printer), _slice_indices(side, env)
-            if location and isinstance(indices, range):
-                cells.append((*location, str(indices.start + position * indices.step)))
-            elif location:
-                cells.append((*location, str(position)) if is_exact else location)
-    return cells
-
-
 def _tested_member(node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
     """Return the cell of `x`, present or not, if `node` is `x in s` or `x not in s` for a set in the state.
 
@@ -193,21 +144,6 @@ def _tested_member(node: ast.Compare, env: dict[str, Any], printer: SourcePrinte
     is_set = isinstance(data, dict) and "#set" in data
     is_message = len(location) == 1 and data is None and isinstance(element, dict) and "tag" in element
     return (*location, show_value(member)) if (is_set or is_message) and not isinstance(member, EvalFailure) else ()
-
-
-def _differing_keys(left: Any, right: Any) -> list[str]:
-    """Return the keys or field names at which two maps or two records in data form differ."""
-    entries = []
-    for data in (left, right):
-        match data:
-            case {"#map": pairs} if all(isinstance(key, str | int) for key, _ in pairs):
-                entries.append({str(key): value for key, value in pairs})
-            case dict() if not any(name.startswith("#") or name == "tag" for name in data):
-                entries.append(data)
-            case _:
-                return []
-    first, second = entries
-    return [key for key in first | second if key not in first or key not in second or first[key] != second[key]]
 
 
 def counted_bindings(node: ast.expr, env: dict[str, Any]) -> tuple[Comprehension, list[dict[str, Any]]] | None:
