@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_reports.version import __version__
+from quorate_reports.text.version import __version__
 
 ROOTS = {
     "checker": "quorate",

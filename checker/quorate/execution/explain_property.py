@@ -60,7 +60,10 @@ _NOT = ast.UnaryOp(ast.Not(), _NAME)
 def explain_property(prop: Property, *states: Any) -> Reason:
     """Explain the value of `prop`. `states` is the model's view of one state or, for a step invariant, of the old and
     the new state. If no expression in its source decides the value, the explanation is the property's name."""
-    reason = _explain_source(prop, states)
+    try:
+        reason = _explain_source(prop, states)
+    except Exception:  # noqa: BLE001 - source that cannot be read or taken apart must not cost the verdict
+        reason = None
     if reason is None:
         call = ast.parse("prop(*states)", mode="eval").body
         outcome = describe_outcome(try_eval(call, {"prop": prop, "states": states}))
@@ -70,10 +73,7 @@ def explain_property(prop: Property, *states: Any) -> Reason:
 
 
 def _explain_source(prop: Property, states: tuple[Any, ...]) -> Reason | None:
-    try:
-        function = SourceCache().function(prop.predicate)
-    except LoadError:
-        return None
+    function = SourceCache().function(prop.predicate)
     defaults = function.code.__defaults__ or ()
     names = dict(zip(function.parameters, (*states, *defaults), strict=True))
     # The two states of a step keep their names.
@@ -119,7 +119,8 @@ class Explainer:
             return None
         printer = printer.without({name for name, value in names.items() if result.env[name] is not value})
         targets = (node for loop in result.loops for node in ast.walk(loop.target) if isinstance(node, ast.Name))
-        bound = {node.id: show_value(result.env[node.id]) for node in targets}
+        bound = {node.id: show_value(result.env[node.id]) for node in targets if node.id in result.env}
+        printer = replace(printer, locals=printer.locals | function.local_names | set(bound))
         printer = with_witness(printer, bound, result.loops, result.env)
         # A local that was computed by several statements has no known value in other states.
         scope = with_derived_names(result.env, {name: None for name in function.local_names if name not in bound}, env)
@@ -189,6 +190,9 @@ class Explainer:
             case ast.IfExp(test, body, orelse):
                 condition = try_eval(test, env)
                 branch = test if isinstance(condition, EvalFailure) else body if condition else orelse
+                if isinstance(branch, ast.Constant):
+                    cause = self.explain(test, env, printer)
+                    return cause if bool(branch.value) == bool(condition) else cause.negated()
                 return self.explain(branch, env, printer)
             case ast.Compare():
                 return Reason(printer.format(node), self.describe_operands(node, env, printer))

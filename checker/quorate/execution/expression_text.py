@@ -35,6 +35,7 @@ class SourcePrinter:
     aliases: Mapping[str, str] = field(default_factory=dict)
     definitions: Mapping[str, str] = field(default_factory=dict)
     bindings: tuple[tuple[str, str], ...] = ()
+    locals: frozenset[str] = frozenset()
 
     def with_binding(self, name: str, value: str) -> SourcePrinter:
         """Add a loop variable. It gets a prime if a caller or an outer loop has a variable of the same name."""
@@ -44,9 +45,11 @@ class SourcePrinter:
         return replace(self, written={**self.written, name: unique}, bindings=(*self.bindings, (unique, value)))
 
     def as_written(self, node: ast.expr) -> str:
-        """Return the source of an expression in the names of the property, without `self.`."""
+        """Return the source of an expression in the names of the property, with `self.` only where it is needed."""
         text = replace(self, names=self.written).format(node)
-        return re.sub(r"(?<![\w.])self\.", "", text).replace("[: ", "[:")
+        taken = self.locals | set(dict(self.bindings)) | loop_variables(_clauses(node))
+        text = re.sub(r"(?<![\w.])self\.(\w+)", lambda use: use[0] if use[1] in taken else use[1], text)
+        return text.replace("[: ", "[:")
 
     def with_names(self, names: Mapping[str, str]) -> SourcePrinter:
         return replace(self.without(set(names)), names={**self.names, **names})
@@ -62,6 +65,7 @@ class SourcePrinter:
             {name: text for name, text in self.aliases.items() if name not in names},
             {name: text for name, text in self.definitions.items() if name not in names},
             self.bindings,
+            self.locals,
         )
 
     def format(self, node: ast.expr) -> str:
@@ -89,8 +93,12 @@ class SourcePrinter:
             first, *rest = node.generators
             yield from self._substitutions(first.iter)
             inner = self.without(loop_variables(node.generators))
+            # A loop variable must not capture a name in an argument that is substituted.
+            texts = (inner.names.get(name.id, "") for name in ast.walk(node) if isinstance(name, ast.Name))
+            captured = loop_variables(node.generators).intersection(re.findall(r"(?<![\w.])\w+", " ".join(texts)))
+            inner = inner.with_names({name: f"{name}'" for name in captured})
             elements = (node.key, node.value) if isinstance(node, ast.DictComp) else (node.elt,)
-            for child in (*elements, *first.ifs, *rest):
+            for child in (*elements, first.target, *first.ifs, *rest):
                 yield from inner._substitutions(child)
         elif isinstance(node, ast.Attribute) and _is_enum_member(node):
             # A bare NONE would be mistaken for Python's None.
@@ -110,6 +118,10 @@ class SourcePrinter:
                 if self.names.get(name, "").isdecimal():
                     return int(self.names[name]) + (offset if isinstance(operator, ast.Add) else -offset)
         return None
+
+
+def _clauses(node: ast.AST) -> list[ast.comprehension]:
+    return [part for part in ast.walk(node) if isinstance(part, ast.comprehension)]
 
 
 def _end_pos(node: ast.expr) -> tuple[int, int]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
@@ -40,7 +41,14 @@ def with_loop_sources(
 ) -> SourcePrinter:
     """Return a printer that knows the cell that each loop variable was taken from. `env` binds those variables."""
     for loop in loops:
-        for name, cell, has_components in list(_element_cells(loop.target, loop.iter, env, printer)):
+        candidates = list(_element_cells(loop.target, loop.iter, env, printer))
+        # Of several equal elements, the first is the witness only if the iterations are independent and in order.
+        is_wrapped = isinstance(loop.iter, ast.Call) and isinstance(loop.iter.func, ast.Name)
+        takes_first = isinstance(loop, ast.comprehension) and not is_wrapped
+        counts = Counter(name for name, _, _ in candidates)
+        for name, cell, has_components in reversed(candidates):
+            if counts[name] > 1 and not takes_first:
+                continue
             locations = {**printer.locations, name: cell} if has_components else printer.locations
             printer = replace(printer, locations=locations, reads={**printer.reads, name: (cell,)})
     return printer
@@ -48,13 +56,13 @@ def with_loop_sources(
 
 def entry_names(loops: Iterable[ast.comprehension], env: dict[str, Any], printer: SourcePrinter) -> dict[str, str]:
     """Name each record or collection that a loop over `m.values()` binds by its entry, as in `self.peer[s1]`."""
-    names = {}
+    names: dict[str, str] = {}
     for loop in loops:
         match loop.iter:
             case ast.Call(ast.Attribute(container, "values"), []):
                 for name, cell, _ in _element_cells(loop.target, loop.iter, env, printer):
                     if isinstance(env[name], Compound):
-                        names[name] = f"{printer.format(container)}[{cell[-1]}]"
+                        names.setdefault(name, f"{printer.format(container)}[{cell[-1]}]")
     return names
 
 
@@ -88,7 +96,7 @@ def with_aliases(printer: SourcePrinter, names: Iterable[str], env: dict[str, An
 def _element_cells(
     target: ast.expr, iterable: ast.expr, env: dict[str, Any], printer: SourcePrinter
 ) -> Iterator[tuple[str, StatePath, bool]]:
-    """Yield each name in a loop's target with its cell, and whether paths can continue into the cell's components."""
+    """Yield each name in a loop's target with each cell that has its value, and whether paths continue into it."""
     match target, iterable:
         case _, ast.Call(ast.Name("sorted" | "reversed" | "list"), [inner]):
             yield from _element_cells(target, inner, env, printer)
@@ -105,13 +113,14 @@ def _element_cells(
             entries = try_eval(container, env)
             if isinstance(entries, Mapping) and (location := exact_location(container, env, printer)):
                 keys = [key for key, value in entries.items() if value == env[name]]
-                yield from ((name, (*location, show_value(key)), True) for key in keys[:1])
+                yield from ((name, (*location, show_value(key)), True) for key in keys)
         case ast.Name(name), ast.Call(ast.Attribute(network, "of")):
             if location := exact_location(network, env, printer):
                 yield name, (*location, show_value(env[name])), False
         case ast.Name(name), _ if location := exact_location(iterable, env, printer):
             elements = try_eval(iterable, env)
-            if isinstance(elements, SeqValue) and env[name] in elements:
-                yield name, (*location, str(elements.index(env[name]))), True
-            elif not isinstance(elements, Mapping | SeqValue):
+            if isinstance(elements, SeqValue):
+                indices = (index for index, element in enumerate(elements) if element == env[name])
+                yield from ((name, (*location, str(index)), True) for index in indices)
+            elif not isinstance(elements, Mapping):
                 yield name, (*location, show_value(env[name])), False

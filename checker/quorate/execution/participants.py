@@ -14,8 +14,8 @@ from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
-from quorate.execution.causes.explanation import with_explanation
 from quorate.execution.divergence.compare import with_divergence_from_base
+from quorate.execution.explain_violation import with_explanation
 from quorate.execution.loss_steps import is_own_loss_step
 from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
 from quorate.execution.native_run import Execution
@@ -50,7 +50,7 @@ class Participants:
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
         self._process_steps = {step for process in processes if process.arguments for step in process.steps}
         names = [kind.label(index) for kind in self._types for index in range(kind.n)]
-        self._ambiguous_names = {name for name in names if names.count(name) > 1}
+        self._ambiguous_types = [kind for kind in self._types if any(names.count(repr(n)) > 1 for n in kind.values())]
         self.lanes = tuple(self._node_name(value) for kind in self._types for value in kind.values())
 
     def step_data(self, step: Transition, *, is_guess: bool = False) -> StepData:
@@ -161,8 +161,8 @@ class Participants:
             yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True)
 
     def _node_name(self, value: NodeValue) -> str:
-        """Return a node's name, prefixed with its type if a node of another type has the same name."""
-        return f"{value._type.describe()} {value!r}" if repr(value) in self._ambiguous_names else repr(value)
+        """Return a node's name, prefixed with its type if the nodes of another type have the same names."""
+        return f"{value._type.describe()} {value!r}" if value._type in self._ambiguous_types else repr(value)
 
     def _sole_party(self, step: Transition) -> str | None:
         """Return the model's only `Party`, if any, as the owner of a step with no node, except a fault or timer

@@ -13,9 +13,9 @@ from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage, StepBlocked
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
-from quorate.execution.causes.explanation import with_notes
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.explain_property import explain_property
+from quorate.execution.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants

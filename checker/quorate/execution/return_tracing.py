@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import ast
 import copy
+from collections import Counter, defaultdict, deque
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
 from quorate.compiler.source import SourceFunction
 from quorate.execution.causes.line_budget import LineBudget, LinesExhausted
-from quorate.execution.expression_values import try_eval
+from quorate.execution.expression_values import EvalFailure, try_eval
 from quorate.language.aliases import EXPRESSION_FILENAME
-from quorate.language.source.writes import MUTATING_METHODS
 
 MAX_LINES = 100_000
 TRACER = "__tracer__"
+MUTABLE_TYPES = (list, set, dict, Counter, defaultdict, deque)
+_UNREPEATABLE = object()
 
 
 @dataclass(frozen=True)
@@ -42,13 +44,23 @@ def trace_return(function: SourceFunction, env: dict[str, Any]) -> TracedReturn 
     module = ast.parse(f"def __traced__({', '.join(parameters)}): pass")
     _ReportingCalls(numbers).generic_visit(tree)
     module.body[0].body = tree.body  # type: ignore[attr-defined]
-    namespace = {**env, TRACER: tracer, "__locals__": locals}
+    namespace = {**env, TRACER: tracer, "__locals__": locals, "__snapshot__": _snapshot}
+    arguments = _snapshot({name: env[name] for name in parameters if name in env}).values()
+    truth = None
     try:
         exec(compile(ast.fix_missing_locations(module), EXPRESSION_FILENAME, "exec"), namespace)  # the model's source
-        result = LineBudget(MAX_LINES, MAX_LINES).call(namespace["__traced__"], *(env[name] for name in parameters))
-    except (Exception, LinesExhausted):  # noqa: BLE001 - model code may raise anything
+        truth = bool(LineBudget(MAX_LINES, MAX_LINES).call(namespace["__traced__"], *arguments))
+    except LinesExhausted:
         return None
-    if not isinstance(result, TracedReturn) or not _is_repeatable(result):
+    except Exception:  # noqa: BLE001 - if a returned expression fails, that failure is the explanation
+        pass
+    result = tracer.result
+    if result is None:
+        return None
+    value = _repeatable_value(result.node, result.env)
+    if value is _UNREPEATABLE or truth != (
+        None if isinstance(value, EvalFailure) else bool(value) != result.is_negated
+    ):
         return None
     return replace(result, definitions=tuple(_definitions(function, result)))
 
@@ -60,9 +72,9 @@ class _ReportingCalls(ast.NodeTransformer):
         self._numbers = numbers
 
     def _report(self, event: str, node: ast.AST, *arguments: ast.expr) -> ast.Call:
-        call = ast.parse(f"{TRACER}.{event}({self._numbers[node]}, __locals__())", mode="eval").body
+        call = ast.parse(f"{TRACER}.{event}({self._numbers[node]}, __snapshot__(__locals__()))", mode="eval").body
         assert isinstance(call, ast.Call)
-        call.args[1:1] = arguments
+        call.args += arguments
         return call
 
     def visit(self, node: ast.AST) -> Any:
@@ -70,14 +82,14 @@ class _ReportingCalls(ast.NodeTransformer):
             case ast.FunctionDef() | ast.ClassDef() | ast.expr():
                 return node
             case ast.Return():
-                return ast.Return(self._report("on_return", node))
+                return [ast.Expr(self._report("on_return", node)), node]
             case ast.Assign(value=ast.Constant(bool())):
                 return [node, ast.Expr(self._report("on_flag", node))]
         self.generic_visit(node)
         if isinstance(node, ast.If):
-            node.test = self._report("on_test", node.test, node.test)
+            node.test = self._report("on_test", node, node.test)
         elif isinstance(node, ast.match_case) and node.guard is not None:
-            node.guard = self._report("on_test", node.guard, node.guard)
+            node.guard = self._report("on_test", node, node.guard)
         elif isinstance(node, ast.match_case | ast.ExceptHandler):
             node.body.insert(0, ast.Expr(self._report("on_jump", node)))
         return node
@@ -85,20 +97,23 @@ class _ReportingCalls(ast.NodeTransformer):
 
 class _ReturnTracer:
     def __init__(self, function: SourceFunction, env: dict[str, Any]) -> None:
+        self.result: TracedReturn | None = None
+        self._function = function
         self._nodes: list[Any] = function.nodes
         self._env = env
-        self._last_test: tuple[ast.expr, dict[str, Any], bool] | None = None
+        # The locals before each test and its outcome, in the order of their latest executions.
+        self._tests: dict[ast.AST, tuple[dict[str, Any], bool]] = {}
         # For each local that is set to True or False, that value and the test that led to it.
         self._flags: dict[str, tuple[bool, TracedReturn | None]] = {}
 
-    def on_test(self, number: int, value: Any, names: dict[str, Any]) -> bool:
-        # A local collection may change between the test and the `return`.
-        snapshot = {name: item.copy() if isinstance(item, list | set | dict) else item for name, item in names.items()}
-        self._last_test = self._nodes[number], snapshot, bool(value)
+    def on_test(self, number: int, names: dict[str, Any], value: Any) -> bool:
+        self._tests.pop(self._nodes[number], None)
+        self._tests[self._nodes[number]] = names, bool(value)
         return bool(value)
 
     def on_jump(self, number: int, names: dict[str, Any]) -> None:
-        self._last_test = None
+        self._tests.clear()
+        self.result = None
 
     def on_flag(self, number: int, names: dict[str, Any]) -> None:
         statement = self._nodes[number]
@@ -109,8 +124,10 @@ class _ReturnTracer:
         elif self._flags[name][0] != value:
             self._flags[name] = value, self._deciding_test(statement, value)
 
-    def on_return(self, number: int, names: dict[str, Any]) -> TracedReturn | None:
-        statement = self._nodes[number]
+    def on_return(self, number: int, names: dict[str, Any]) -> None:
+        self.result = self._explain_return(self._nodes[number], names)
+
+    def _explain_return(self, statement: ast.Return, names: dict[str, Any]) -> TracedReturn | None:
         match statement.value:
             case None:
                 return None
@@ -120,51 +137,72 @@ class _ReturnTracer:
                 value, test = self._flags[name]
                 if test is not None and names[name] is value:
                     return test
-        return TracedReturn(statement.value, {**self._env, **names}, self._loops_around(statement))
+        return TracedReturn(statement.value, {**self._env, **names}, _loops_around(self._function, statement))
 
     def _deciding_test(self, statement: ast.stmt, value: bool) -> TracedReturn | None:
-        """Explain the constant `value` in a statement by the last test before it."""
-        if self._last_test is None:
+        """Explain the constant `value` in a statement by the last test that could have avoided the statement."""
+        branch: Any = next((branch for branch in reversed(self._tests) if _controls(branch, statement)), None)
+        if branch is None:
             return None
-        test, names, outcome = self._last_test
-        loops = self._loops_around(test)
-        if loops != self._loops_around(statement):
+        loops = _loops_around(self._function, branch)
+        if loops != _loops_around(self._function, statement):
             # After a finished loop, all its iterations decide, not only the last.
             return None
+        names, outcome = self._tests[branch]
+        test = branch.test if isinstance(branch, ast.If) else branch.guard
         return TracedReturn(test, {**self._env, **names}, loops, is_negated=value != outcome)
 
-    def _loops_around(self, node: ast.AST) -> tuple[ast.For, ...]:
-        loops = (loop for loop in self._nodes if isinstance(loop, ast.For))
-        return tuple(loop for loop in loops if any(node in ast.walk(statement) for statement in loop.body))
+
+def _controls(branch: ast.AST, statement: ast.stmt) -> bool:
+    return any(
+        node is statement or isinstance(node, ast.Return | ast.Continue | ast.Break) for node in ast.walk(branch)
+    )
+
+
+def _loops_around(function: SourceFunction, node: ast.AST) -> tuple[ast.For, ...]:
+    loops = (loop for loop in function.nodes if isinstance(loop, ast.For))
+    return tuple(loop for loop in loops if any(node in ast.walk(statement) for statement in loop.body))
 
 
 def _names(node: ast.AST) -> set[str]:
     return {name.id for name in ast.walk(node) if isinstance(name, ast.Name)}
 
 
-def _is_repeatable(result: TracedReturn) -> bool:
-    """Return False if evaluating the expression again could give another value."""
-    has_iterator = any(isinstance(result.env.get(name), Iterator) for name in _names(result.node))
-    callees = (node.func for node in ast.walk(result.node) if isinstance(node, ast.Call))
-    methods = {callee.attr for callee in callees if isinstance(callee, ast.Attribute)}
-    return not has_iterator and methods.isdisjoint(MUTATING_METHODS)
+def _snapshot(names: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: item.copy() if type(item) in MUTABLE_TYPES else item for name, item in names.items()}
+
+
+def _repeatable_value(node: ast.expr, env: dict[str, Any]) -> Any:
+    """Evaluate an expression, or return `_UNREPEATABLE` if it has a side effect on its locals."""
+    used = {name: env[name] for name in _names(node) if name in env}
+    assignments = [part for part in ast.walk(node) if isinstance(part, ast.NamedExpr)]
+    if any(isinstance(item, Iterator) for item in used.values()):
+        return _UNREPEATABLE
+    if any(part.target.id in _names(part.value) for part in assignments):
+        return _UNREPEATABLE
+    copies = _snapshot(used)
+    value = try_eval(node, {**env, **copies})
+    return value if copies == used else _UNREPEATABLE
 
 
 def _definitions(function: SourceFunction, result: TracedReturn) -> Iterator[tuple[str, ast.expr]]:
-    """Yield each local with a single assignment whose expression still has the local's value."""
-    assignments: dict[str, list[ast.expr]] = {}
-    for node in function.nodes:
-        match node:
-            case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.expr() as value):
-                assignments.setdefault(name, []).append(value)
-            case ast.AugAssign(ast.Name(name), _, value):
-                assignments.setdefault(name, []).extend((value, value))
-    for name, (value, *others) in sorted(assignments.items(), key=lambda pair: pair[1][0].lineno):
+    """Yield each local with a single assignment whose expression, and the names in it, still have their values."""
+    scopes = (node for node in function.nodes if isinstance(node, ast.comprehension))
+    inner = {name for scope in scopes for name in ast.walk(scope.target)}
+    stores = [n for n in function.nodes if isinstance(n, ast.Name) and isinstance(n.ctx, ast.Store) and n not in inner]
+    assignments = [node for node in function.nodes if isinstance(node, ast.Assign | ast.AnnAssign)]
+    for statement in sorted(assignments, key=lambda node: node.lineno):
+        target = statement.targets[0] if isinstance(statement, ast.Assign) else statement.target
+        value = statement.value
         # A display such as `[]` is usually filled later.
-        is_stable = not others and name in result.env and name not in _names(value) and _names(value) - {"set"}
+        if not isinstance(target, ast.Name) or target.id not in result.env or not value or _names(value) <= {"set"}:
+            continue
+        is_rebound = any(store.id == target.id and store is not target for store in stores)
+        is_stale = any(store.id in _names(value) and store.lineno >= statement.lineno for store in stores)
+        is_in_scope = set(_loops_around(function, statement)) <= set(result.loops)
         if (
-            is_stable
-            and _is_repeatable(replace(result, node=value))
-            and try_eval(value, result.env) == result.env[name]
+            is_in_scope
+            and not (is_rebound or is_stale)
+            and _repeatable_value(value, result.env) == result.env[target.id]
         ):
-            yield name, value
+            yield target.id, value

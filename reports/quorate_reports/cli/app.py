@@ -18,7 +18,7 @@ from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_de
 from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.cli.options import parse_options
 from quorate_reports.text.console import WARN, TextPage
-from quorate_reports.version import __version__
+from quorate_reports.text.version import __version__
 
 HELP_FLAGS = ("-h", "--help")
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.data.errors import LoadError
 from quorate.host import git
-from quorate_reports.version import __version__
+from quorate_reports.text.version import __version__
 
 
 def describe_provenance(files: Iterable[Path] = ()) -> str:

@@ -19,8 +19,9 @@ from quorate.language.types import (
 )
 
 MAX_ALTERNATIVES = 16
-MAX_EXTREME = 4096
-"""A larger bound of an integer type is not tried, because a property may build a list of that length."""
+MAX_EXTREME = 16
+"""No integer is tried that is both larger than this and far from those in the trace. A property may pass it to a
+builtin, as in `sum(range(2**n))`, whose work cannot be limited."""
 
 
 class ValuePool:
@@ -53,7 +54,7 @@ class ValuePool:
         if kind.is_enumerable and kind.cardinality <= MAX_ALTERNATIVES:
             values += kind.values()
         elif isinstance(kind, IntType):
-            bounds = [bound for bound in (kind.lo, kind.hi) if abs(bound) <= MAX_EXTREME]
+            bounds = max(kind.lo, -MAX_EXTREME), min(kind.hi, MAX_EXTREME)
             nearby = (number + offset for offset in (0, 1, -1) for number in self._integers)
             values += islice((n for n in (*bounds, *nearby) if kind.lo <= n <= kind.hi), MAX_ALTERNATIVES)
         elif kind.is_enumerable and not values:

@@ -68,10 +68,11 @@ def written_condition(node: ast.expr, env: dict[str, Any], printer: SourcePrinte
 
 
 def _outer_sides(node: ast.expr) -> Iterator[ast.expr]:
-    """Yield the sides of all comparisons in a condition, except those that use its own loop variables."""
+    """Yield a condition and the operands of its operators, except those that use its own loop variables."""
+    yield node
     for part in ast.walk(node):
-        for side in (part.left, *part.comparators) if isinstance(part, ast.Compare) else ():
-            if _names(side, ast.Load).isdisjoint(_names(node, ast.Store)):
+        for side in ast.iter_child_nodes(part) if isinstance(part, ast.Compare | ast.BinOp) else ():
+            if isinstance(side, ast.expr) and _names(side, ast.Load).isdisjoint(_names(node, ast.Store)):
                 yield side
 
 

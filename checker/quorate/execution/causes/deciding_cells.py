@@ -10,8 +10,9 @@ the search goes on with likely combinations. It is incomplete, and ends at a fix
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from itertools import combinations, islice
+from itertools import combinations, islice, product
 from typing import Any, TypeVar
 
 from quorate.data.trace import StatePath
@@ -26,6 +27,7 @@ T = TypeVar("T")
 MAX_EVALUATIONS = 1_500
 MAX_LINES = 150_000
 MAX_LINES_PER_EVALUATION = 20_000
+MAX_COMBINATIONS = 16
 MAX_PAIRED_EDITS = 16
 """All pairs of edits are tried if at most this many concern unmarked cells."""
 MAX_ABSENT_MEMBERS = 4
@@ -97,9 +99,12 @@ class CorrectionSearch:
             for value in self._pool.seen(group[0].kind):
                 yield (edit for cell in group for edit in edits_toward(cell, value))
         yield from rollbacks
-        remaining = list(filter(self._is_unmarked, singles))
-        if len(remaining) <= MAX_PAIRED_EDITS:
-            yield from (pair for pair in combinations(remaining, 2) if pair[0].path != pair[1].path)
+        # Unrelated cells, each with its lowest and highest other value.
+        choices = [_extremes(edits) for edits in _grouped(filter(self._is_unmarked, singles), lambda edit: edit.path)]
+        if math.prod(map(len, choices)) <= MAX_COMBINATIONS:
+            yield from product(*choices)
+        if sum(map(len, choices)) <= MAX_PAIRED_EDITS:
+            yield from (pair for first, second in combinations(choices, 2) for pair in product(first, second))
 
     def _is_unmarked(self, edit: CellEdit) -> bool:
         """Return True if an edit leaves the known deciding cells alone, so that it can only reveal another cause."""
@@ -170,6 +175,13 @@ class CorrectionSearch:
             else:
                 paths += (edit.path for edit in (*present, *absent))
         return paths
+
+
+def _extremes(edits: list[CellEdit]) -> list[CellEdit]:
+    if len(edits) <= 2 or not all(isinstance(edit.operand, int) for edit in edits):
+        return edits
+    ordered = sorted(edits, key=lambda edit: edit.operand)
+    return [ordered[0], ordered[-1]]
 
 
 def _grouped(items: Iterable[T], key: Callable[[T], Any]) -> list[list[T]]:

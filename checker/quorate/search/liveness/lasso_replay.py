@@ -15,9 +15,9 @@ from quorate.data.reasons.trace_notes import (
     describe_note,
 )
 from quorate.data.trace import Trace
-from quorate.execution.causes.explanation import with_notes
 from quorate.execution.conditions import condition_holds, find_condition_fault
 from quorate.execution.explain_property import explain_property
+from quorate.execution.explain_violation import with_notes
 from quorate.execution.expression_values import show_value
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.execution.refinement_check import find_refinement_violation

@@ -157,7 +157,8 @@ class PropertyEvidence:
                 if not bounds or not all(bound.varies_with for bound in bounds):
                     return []
                 limits += (name for bound in bounds for name in bound.varies_with)
-        return list(dict.fromkeys(limits))
+        covered = (free for free in self._proofs[0].free if free.name in limits)
+        return [str(free) if (free.minimum or 0) > 1 else free.name for free in covered]
 
     @property
     def _is_proved_generally(self) -> bool:

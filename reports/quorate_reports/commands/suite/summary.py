@@ -128,6 +128,9 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
         if custom and namesakes[1:] and any(item.strongest is EvidenceKind.VIOLATED for item in namesakes):
             custom = f"{custom} ({label})"
         rows = by_title.setdefault((first.name, custom) if custom else number, [])
+        is_base = all(first.model.lineage[0] in item.model.lineage for item in namesakes)
+        if custom and not is_base and not custom.endswith(f"({label})"):
+            custom = f"{custom} ({label})"
         title = f"in {label}" if rows else custom or title
         rows.append(SummaryRow(printable(title), printable(verdict), style, printable(assumptions), bool(rows)))
     for rows in by_title.values():

@@ -23,7 +23,7 @@ MAX_NODE_VALUES = 5
 """The number of values on a node's lane, unless the user or the model asks for more."""
 MAX_VARIABLE_LANES = 4
 MAX_CONTEXT_LANES = 3
-MAX_LANES = 7
+MAX_LANES = 8
 """Shared variables that the property does not read get lanes up to this total, or up to `MAX_CONTEXT_LANES`."""
 MAX_CONTEXT_WIDTH = 16
 MAX_VALUE_WIDTH = 40
@@ -145,9 +145,21 @@ class LaneState:
         if not all(isinstance(value, dict) and "#map" in value for value in tracked.history):
             return False
         keys = [key for value in tracked.history for key, _ in value["#map"]]
-        return tracked.variable in self._actor_variables or (
-            bool(keys) and all(key in self._trace.lanes for key in keys)
-        )
+        if tracked.variable in self._actor_variables or self._type_prefix(tracked):
+            return True
+        return bool(keys) and all(key in self._trace.lanes for key in keys)
+
+    def _type_prefix(self, variable: TrackedVariable) -> str:
+        """Return "Reader " for a map whose keys have the lanes "Reader r1" and "Reader r2", or else "".
+
+        A trace stores no types, so this works only if the types have different sizes.
+        """
+        by_type: dict[str, list[str]] = {}
+        for kind, _, node in (lane.rpartition(" ") for lane in self._trace.lanes if " " in lane):
+            by_type.setdefault(f"{kind} ", []).append(node)
+        entries = variable.entries() if by_type else []
+        prefixes = [prefix for prefix, nodes in by_type.items() if nodes == [entry.key for entry in entries]]
+        return prefixes[0] if len(prefixes) == 1 else ""
 
     def _sole_writing_party(self, tracked: TrackedVariable) -> str:
         """Return the `Party` that makes all changes to a variable, or "" if there is none."""
@@ -162,17 +174,19 @@ class LaneState:
 
     def _node_groups(self, variable: TrackedVariable) -> list[list[TrackedVariable]]:
         """Split a per-node variable into groups of values that have the same label, one value per node."""
-        entries = [entry for entry in variable.entries() if entry.key in self._owners]
+        prefix = self._type_prefix(variable)
+        entries = [replace(entry, party=prefix and prefix + entry.key) for entry in variable.entries()]
+        entries = [entry for entry in entries if entry.owner in self._owners]
         groups = self._split([replace(entry, own_label=variable.name) for entry in entries])
         relevant = [group for group in groups if any(map(self._matters, group))]
         return groups if not relevant and variable.variable in self._requested else relevant
 
     def _split(self, group: list[TrackedVariable]) -> list[list[TrackedVariable]]:
-        """Split records into fields and wide maps into entries. Omit values that remain too wide."""
+        """Split records into fields and wide or partly deciding maps into entries. Omit what remains too wide."""
         is_record = all(record_fields(value) for tracked in group for value in tracked.history)
         fits = all(self._fits(tracked) for tracked in group)
         parts = dict[str, list[TrackedVariable]]()
-        if is_record or not fits:
+        if is_record or not fits or any(map(self._decides_in_part, group)):
             for part in (part for tracked in group for part in tracked.components()):
                 if is_record or self._matters(part):
                     parts.setdefault(part.label, []).append(part)
@@ -194,6 +208,10 @@ class LaneState:
 
     def _decides(self, tracked: TrackedVariable) -> bool:
         return bool(tracked.deciding_parts(self._trace.decided_by))
+
+    def _decides_in_part(self, tracked: TrackedVariable) -> bool:
+        """Return True if marking a value as a whole would also mark components that play no part."""
+        return len(set(map(self._decides, tracked.leaves()))) > 1
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
         """Choose the requested values, or else those that the property reads and then those that change."""
@@ -261,7 +279,7 @@ class LaneState:
         if not leaves and not is_requested:
             return []
         deciding = [leaf for leaf in leaves if self._decides(leaf)]
-        for lanes in (leaves, [variable], deciding):
+        for lanes in (leaves, [] if self._decides_in_part(variable) else [variable], deciding):
             if 0 < len(lanes) <= max(room, is_requested) and all(map(self._fits, lanes)):
                 return lanes
         if is_requested:

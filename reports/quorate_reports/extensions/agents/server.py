@@ -18,7 +18,7 @@ from quorate_reports import cli
 from quorate_reports.extensions.agents.limited_process import ToolLimits, run_limited
 from quorate_reports.extensions.agents.project_root import ProjectRoot
 from quorate_reports.extensions.agents.tool_results import ToolAnswer, make_tool_answer
-from quorate_reports.version import __version__
+from quorate_reports.text.version import __version__
 
 INSTRUCTIONS = """\
 Quorate is a model checker. It explores every interleaving of a design, written as a small Python class, and returns a

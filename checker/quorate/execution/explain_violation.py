@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
+from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
 from quorate.execution.causes.cells import StateCell, variable_cell
 from quorate.execution.causes.conditions import Bindings, condition_lines, format_bindings
 from quorate.execution.causes.deciding_cells import CorrectionSearch
@@ -92,9 +93,13 @@ class _ViolatingStates:
         for condition in self._reason.conditions:
             reads = list(map(self._existing_part, condition.reads))
             if not any(_overlaps(read, found) for read in reads):
-                cells += reads
+                cells += (read for read in reads if not found or not self._was_tried_fully(read))
         cells = cells or [(name,) for name in self._names]
         return sorted(set(cells), key=lambda path: (self._names.index(path[0]), _natural_order(path)))
+
+    def _was_tried_fully(self, path: StatePath) -> bool:
+        *_, cell = cells_along(self.variable_at(path[0], self.steps[-1]), path)
+        return not self.search.is_exhausted and cell.kind.is_scalar and cell.kind.cardinality <= MAX_ALTERNATIVES
 
     def other_operands(self, cells: Sequence[StatePath]) -> list[StatePath]:
         """Return the cells that a reader needs to follow a comparison, although no other value would correct it."""
