@@ -148,7 +148,8 @@ def test_true_conditions_are_not_labeled_false(suffix, tmp_path):
     else:
         trace.save(tmp_path / f"trace.{suffix}")
         output = (tmp_path / f"trace.{suffix}").read_text()
-    assert "Violated for i = n1, j = n2, because all of these hold:" in output
+    assert "Violated for i = n1, j = n2:" in output
+    assert "told[j]  is true" in output
     assert not re.search(r"[ >]false:", output)
 
 
@@ -186,12 +187,12 @@ def test_refinement_failure_reason_is_not_labeled_false():
 class Unexplained(Counts):
     @eventually
     def ends(self):
-        assert self.n >= 0
-        return self.n == 2
+        values = [self.n]
+        return values.pop() == 2
 
 
 def test_unexplainable_property_is_labeled_false_by_name():
-    assert "false: ends\n" in trace_to_text(check(Unexplained()).verdict.trace)
+    assert "ends  is false\n" in trace_to_text(check(Unexplained()).verdict.trace)
 
 
 class Drops(Model):

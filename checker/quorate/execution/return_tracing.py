@@ -57,6 +57,9 @@ def trace_return(function: SourceFunction, env: dict[str, Any]) -> TracedReturn 
     result = tracer.result
     if result is None:
         return None
+    # Callers recognize an unchanged argument by its identity.
+    copied = [name for name in parameters if type(env[name]) in MUTABLE_TYPES]
+    result.env.update({name: env[name] for name in copied if result.env[name] == env[name]})
     value = _repeatable_value(result.node, result.env)
     if value is _UNREPEATABLE or truth != (
         None if isinstance(value, EvalFailure) else bool(value) != result.is_negated

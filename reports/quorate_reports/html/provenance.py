@@ -16,7 +16,7 @@ def describe_provenance(files: Iterable[Path] = ()) -> str:
     """Return a sentence for the report on the models or suites in `files`."""
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by Quorate {__version__}{_z3_version()}"
     commits = dict.fromkeys(map(_describe_commit, files))
-    return ", ".join((written, *commits)) + "."
+    return f"{written}, {' and '.join(commits)}." if commits else f"{written}."
 
 
 def _z3_version() -> str:

@@ -72,13 +72,13 @@ PLACES = {
     "disjunction": {("x",)},
     "negated_witness": {("role", "n1"), ("term", "n1"), ("term", "n2")},
     "counterexample": {("term", "n1"), ("term", "n2")},
-    "no_witness": {("term", "n1"), ("term", "n2"), ("term", "n3")},
+    "no_witness": {("term",)},
     "module_helper": {("marked", "n1")},
 }
 
 
 @pytest.mark.parametrize("name", PLACES)
-def test_explanation_lists_the_deciding_state_locations(name):
+def test_explanation_lists_the_state_locations_in_its_source(name):
     model = Example()
     reason = explain_property(getattr(Example, name), model.at(model.initial_states()[0]))
     assert set(reason.places()) == PLACES[name]

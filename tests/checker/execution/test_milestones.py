@@ -200,28 +200,31 @@ def test_each_part_is_marked_where_it_becomes_true_for_good(name, expected):
 
 def test_explanation_and_step_list_use_the_names():
     trace = trace_of("declared")
-    assert trace.reasons == ("Violated because ballot 0 wins (step 2), and ballot 1 wins (step 5)",)
+    assert trace.reasons[0] == "Violated because ballot 0 wins (step 2), and ballot 1 wins (step 5):"
     text = trace_to_text(trace)
     assert text.index("   2  tick") < text.index("◆ ballot 0 wins") < text.index("   3  tick")
     assert trace_from_data(trace_to_data(trace)) == trace
 
 
 def test_false_condition_is_kept_and_followed_by_the_declared_milestones():
-    assert trace_of("on_property").reasons == (
-        "i = n1: len(self.log[n1]) < 5 (it is 5)",
-        "where n1 has 3 votes (step 3)",
+    assert trace_of("on_property").reasons[:3] == (
+        "Violated for i = n1:",
+        "  len(log[i]) < 5  is false",
+        "    where n1 has 3 votes (step 3)",
     )
 
 
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("slices", {"log.n1.2", "log.n2.2"}),
-        ("prefix", {"log.n1.2"}),
+        ("slices", {"log.n1.2", "log.n1.3", "log.n2.2", "log.n2.3"}),
+        ("prefix", {f"log.{node}.{index}" for node in ("n1", "n2") for index in (2, 3, 4)}),
         ("last_element", {"log.n2.4"}),
         ("records", {"pair.n1.b", "pair.n2.b"}),
+        ("blanket", {"votes.0", "votes.1"}),
         ("counted", {"role.n1", "role.n2"}),
-        ("through_locals", {"votes.0", "votes.1", "clock"}),
+        # votes[0] is 3, so the total is too high whatever votes[1] is.
+        ("through_locals", {"votes.0", "clock"}),
     ],
 )
 def test_only_the_deciding_cells_are_named(name, expected):
@@ -264,16 +267,18 @@ def test_lasso_names_the_cells_that_keep_the_goal_false_in_each_state_of_the_loo
     assert not any(step.milestones for step in trace.steps)
 
 
-@pytest.mark.parametrize(
-    ("name", "cell"), [("missing_member", ("seen", "7")), ("blanket", ("votes", "0")), ("filtered", ("votes", "1"))]
-)
+@pytest.mark.parametrize(("name", "cell"), [("missing_member", ("seen", "7")), ("filtered", ("votes", "1"))])
 def test_members_and_quantifiers_without_a_witness_name_one_cell(name, cell):
     assert [path for path in trace_of(name).decided_by if path[0] == cell[0]] == [cell]
 
 
 @pytest.mark.parametrize(
     ("name", "present", "absent"),
-    [("double_negation", "votes[b] > 5", "not "), ("computed_index", "[:3]", "+ 1"), ("agreement", "==", "is None")],
+    [
+        ("double_negation", "votes[b] > 5", "not "),
+        ("computed_index", "[:k + 1]", "self."),
+        ("agreement", "==", "is None"),
+    ],
 )
 def test_explanation_is_simplified(name, present, absent):
     text = " ".join(trace_of(name).reasons)

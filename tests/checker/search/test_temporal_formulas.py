@@ -282,7 +282,7 @@ def test_safety_formula_has_a_finite_counterexample():
 
 def test_explanation_keeps_the_negation_of_a_condition():
     # Regression test: the explanation for `never_on` claimed that `self.is_on` was false when it was true.
-    reasons = {item.name: item.verdict.trace.reasons[0] for item in check(Lamp()).properties}
+    reasons = {item.name: item.verdict.trace.summary for item in check(Lamp()).properties}
     assert reasons == {"never_on": "not_(on)", "never_broken": "not_(broken)", "stays_whole": "not_(broken)"}
 
 

@@ -46,7 +46,7 @@ def trace_of(model, *calls, kind="run", loop=None):
 
 def lanes_of_steps(trace):
     diagram = build_diagram(trace)
-    return [diagram.lanes[row.lane].name for row in diagram.rows[1:]]
+    return [None if row.lane is None else diagram.lanes[row.lane].name for row in diagram.rows[1:]]
 
 
 def without_new_fields(trace):
@@ -107,8 +107,8 @@ class RoundsThatOverflow(Model):
 
 def test_data_argument_is_no_actor_and_failing_step_stays_on_its_actor():
     trace = trace_of(RoundsThatOverflow(), "pay", "attempt 1", "attempt 1")
-    assert lanes_of_steps(trace) == ["pay", "round 1", "round 1"]
-    assert lanes_of_steps(without_new_fields(trace)) == ["pay, attempt"] * 3
+    assert lanes_of_steps(trace) == [None, "round 1", "round 1"]
+    assert lanes_of_steps(without_new_fields(trace)) == [None] * 3
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """A diagram draws the cause: lanes for the nodes that act, calls to the nodes whose state is used, and both sides of
 the failing comparison with their last writes. The expected values follow from reading each model."""
 
+import enum
 import json
 from dataclasses import replace
 
@@ -11,7 +12,9 @@ from quorate import (
     Bool,
     Int,
     Map,
+    Message,
     Model,
+    Network,
     Node,
     Param,
     Party,
@@ -20,6 +23,7 @@ from quorate import (
     Set,
     action,
     invariant,
+    receive,
     require,
     table,
     transaction,
@@ -35,6 +39,7 @@ from quorate.execution.participants import Participants
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate.language.actions import ignoring_bounds
 from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.html.traces import trace_to_html
 from quorate_reports.text.values import format_step
 
@@ -121,7 +126,7 @@ def marked(diagram, flag):
 
 @pytest.fixture
 def stale():
-    return trace_of(Mirror(), "write k1 owner", "fetch k1 peer", "write k1 owner", "write k2 owner", violates="fresh")
+    return trace_of(Mirror(), "write k1 owner", "fetch k1 peer", "write k1 owner", "fetch k2 peer", violates="fresh")
 
 
 def test_both_sides_and_their_last_writes_are_marked_on_the_lanes_of_their_parties(stale):
@@ -298,3 +303,45 @@ def test_a_select_shows_its_condition_and_no_generated_name_appears():
 def test_saved_traces_keep_what_their_diagrams_need(stale):
     for trace in (stale, trace_of(Cluster(), "change s1 s2"), database_trace()):
         assert trace_from_data(json.loads(trace_to_json(trace))) == trace
+
+
+class Prewrites(Model):
+    Key = Node(2)
+    Prewrite = Message(key=Key)
+    network = Network(Prewrite)
+    locked = Map(Key, Bool(), init=False)
+
+    @action()
+    def begin(self):
+        for key in self.Key:
+            self.network.send(self.Prewrite(key=key))
+
+    @receive(Prewrite)
+    def prewrite(self, m):
+        self.locked[m.key] = True
+
+
+def test_a_key_that_receives_messages_has_a_lane():
+    diagram = build_diagram(trace_of(Prewrites(), "begin", "prewrite Prewrite(key=k2)"))
+    assert [diagram.lanes[row.lane].name for row in diagram.rows[1:]] == ["Prewrites", "k2"]
+
+
+class Opinions(Model):
+    Reader = Node(2)
+    Replica = Node(3, data=False)
+    Health = enum.Enum("Health", "UP DOWN")
+    view = Map(Reader, Map(Replica, Health), init=Health.UP)
+
+    @action(r=Reader, s=Replica)
+    def suspect(self, r, s):
+        self.view[r][s] = self.Health.DOWN
+
+    @invariant
+    def trusting(self):
+        return all(self.Health.DOWN not in view.values() for view in self.view.values())
+
+
+def test_only_the_deciding_entry_of_a_nodes_map_is_marked_and_its_badge_names_the_key():
+    diagram = build_diagram(trace_of(Opinions(), "suspect r2 r1", violates="trusting"))
+    assert marked(diagram, "is_blamed") == {(1, "Reader r2", "view[r1]")}
+    assert ">view[r1] DOWN<" in sequence_to_svg(diagram)

@@ -82,7 +82,7 @@ def test_only_the_deciding_cells_of_the_last_row_are_blamed():
 
 
 def test_every_change_is_on_a_lane_or_in_the_note_but_not_both():
-    row = build_diagram(replace(TRACE, reads=("term", "role"))).rows[1]
+    row = build_diagram(replace(TRACE, diagram_variables=("term", "role"))).rows[1]
     assert [value.variable for value in row.lane_values[0]] == ["role", "term"]
     assert [change.variable for change in row.changes] == ["log", "votes", "voted_for"]
 
@@ -238,3 +238,9 @@ def test_votes_are_blamed_where_the_deciding_messages_are_sent():
     blamed = [n for n, row in enumerate(rows) if any(value.is_blamed for lane in row.lane_values for value in lane)]
     assert blamed == [n for n, step in enumerate(trace.steps) if step.action == "accept"]
     assert len(blamed) == 4
+
+
+def test_variables_that_the_property_does_not_read_are_on_the_lanes_while_there_is_room():
+    row = build_diagram(replace(TRACE, reads=("term", "role"))).rows[1]
+    assert [value.variable for value in row.lane_values[0]] == ["role", "term", "log", "votes", "voted_for"]
+    assert not row.changes

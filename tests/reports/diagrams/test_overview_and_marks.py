@@ -154,7 +154,7 @@ def test_every_link_of_a_cycle_is_marked_on_the_observers_lane():
 
 
 def test_the_values_of_a_map_are_named_by_their_keys():
-    assert check(Values).trace.reasons == ("self.peer[s1].applied == self.peer[s2].applied (1 and 0)",)
+    assert check(Values).trace.reasons[0] == "Violated for a = peer[s1], b = peer[s2]:"
 
 
 def test_a_write_to_another_nodes_state_is_a_call():

@@ -182,18 +182,18 @@ def test_steps_are_assigned_to_lanes_other_than_variables(post, troubled):
     diagram = build_diagram(post)
     # A step without a node is not taken by the variable that it changes.
     assert [(lane.name, lane.is_node) for lane in diagram.lanes] == [
-        ("a", True), ("b", True), ("c", True), ("stamp", False), ("count", False),
+        ("a", True), ("b", True), ("c", True), ("count", False),
     ]  # fmt: skip
-    assert [row.lane for row in diagram.rows] == [None, 0, 1, 2, 3, 1, 1]
-    assert {row.writes for row in diagram.rows[1:]} == {(4,)}
+    assert [row.lane for row in diagram.rows] == [None, 0, 1, 2, None, 1, 1]
+    assert {row.writes for row in diagram.rows[1:]} == {(3,)}
     # Network faults need no lane.
     assert [row.lane for row in build_diagram(troubled).rows] == [None, 0, 2, None, None, None, None, 2, 1, 0, 1, 1, 0]
 
 
-def test_sender_without_node_goes_in_a_lane_named_after_the_actions(post):
+def test_sender_without_node_goes_in_a_lane_named_after_the_model(post):
     steps = [replace(step, node=None) if step.action == "write" else step for step in post.steps]
     diagram = build_diagram(replace(post, steps=tuple(steps)))
-    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "write, stamp", "count"]
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "Post", "count"]
     assert [row.lane for row in diagram.rows] == [None, 3, 1, 2, 3, 1, 1]
 
 
@@ -257,7 +257,7 @@ def test_idle_nodes_are_omitted_above_lane_limit(post):
     names = tuple("abcdefghijkl")
     diagram = build_diagram(replace(post, lanes=names))
     assert len(names) > MAX_NODE_LANES
-    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "stamp", "count"]
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "count"]
 
 
 def test_a_model_without_nodes_has_one_lane():

@@ -60,7 +60,7 @@ def test_characters_that_do_not_end_a_python_line_shift_no_quote(quorate, separa
     Path("counter.py").write_text(COUNTER.format(separator=separator, limit=1), encoding="utf-8")
     outcome = quorate("check", "counter.py", "--no-z3")
     assert outcome.code == Exit.SAFETY
-    assert "self.a <= 1" in outcome.out
+    assert " a <= 1  is false" in outcome.out
     assert short_diff(f"x = 1 {separator}\n", f"x = 2 {separator}\n") == f"-x = 1 {separator}\n+x = 2 {separator}"
 
 

@@ -130,12 +130,19 @@ def render_suite_page(report: SuiteReport) -> str:
         variants=variants,
         groups=list(_check_groups(report.outcomes, links)),
         proofs=list(proof_sections(report.outcomes)),
-        provenance=describe_provenance(dict.fromkeys(outcome.check.origin.suite for outcome in report.outcomes)),
+        provenance=describe_provenance(_source_files(report.outcomes)),
         tones=CSS_CLASSES,
         marks=VERDICT_MARKS,
         reproduce=printable(report.reproduce),
         data=embedded_json({section.viewer.name: section.viewer.data for section in failures if section.viewer}),
     )
+
+
+def _source_files(outcomes: Sequence[CheckOutcome]) -> list[Path]:
+    """Return the suites, and those of their models that are given by path."""
+    suites = [outcome.check.origin.suite for outcome in outcomes]
+    models = [Path(split_spec(outcome.check.spec)[0]) for outcome in outcomes]
+    return [file.resolve() for file in dict.fromkeys((*suites, *models)) if file.is_file()]
 
 
 def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[FailureSection]:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import groupby
 from pathlib import Path
 
 from quorate.analyses.suite.checks import PropertyCheck
@@ -28,9 +29,13 @@ class SummaryRow:
     title: str
     verdict: str
     style: str
-    assumptions: str
+    premises: tuple[str, ...]
     is_secondary: bool = False
-    """True if the row is about the property of the row above it, in another model."""
+    """True if the row is about the properties above it, in another model."""
+
+    @property
+    def assumptions(self) -> str:
+        return ", ".join(self.premises)
 
 
 @dataclass(frozen=True)
@@ -114,11 +119,11 @@ def _is_represented_by(evidence: PropertyEvidence, base: PropertyEvidence) -> bo
 def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
     """Yield a row per highlighted property. A model's other properties share a row if their verdicts are the same."""
     labels = _model_labels(evidence)
-    groups: dict[tuple[str, str, str, str, str], list[PropertyEvidence]] = {}
-    for item in evidence:
+    groups: dict[tuple[str, str, str, str, tuple[str, ...]], list[PropertyEvidence]] = {}
+    for item in sorted(evidence, key=_highlight_order):
         has_own_row = item.name in item.check.origin.highlight or item.strongest is EvidenceKind.VIOLATED
         key = (labels[item.model.lineage[0]], item.name if has_own_row else "")
-        groups.setdefault((*key, item.describe(), item.style, ", ".join(item.assumptions)), []).append(item)
+        groups.setdefault((*key, item.describe(), item.style, tuple(map(printable, item.assumptions))), []).append(item)
     by_title: dict[object, list[SummaryRow]] = {}
     for number, ((label, _, verdict, style, assumptions), (first, *others)) in enumerate(groups.items()):
         title = f"{label}, {len(others) + 1} properties" if others else f"{label} {first.name}"
@@ -132,9 +137,22 @@ def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
         if custom and not is_base and not custom.endswith(f"({label})"):
             custom = f"{custom} ({label})"
         title = f"in {label}" if rows else custom or title
-        rows.append(SummaryRow(printable(title), printable(verdict), style, printable(assumptions), bool(rows)))
-    for rows in by_title.values():
-        yield from rows
+        rows.append(SummaryRow(printable(title), printable(verdict), style, assumptions, bool(rows)))
+    yield from _share_secondary_rows(list(by_title.values()))
+
+
+def _share_secondary_rows(blocks: Sequence[list[SummaryRow]]) -> Iterator[SummaryRow]:
+    """Yield the rows of each property. Consecutive properties with the same secondary rows list these once."""
+    for secondary, group in groupby(blocks, key=lambda rows: rows[1:]):
+        primary = [rows[0] for rows in group]
+        yield from primary
+        prefix = f"these {len(primary)} " if primary[1:] else ""
+        yield from (replace(row, title=prefix + row.title) for row in secondary)
+
+
+def _highlight_order(evidence: PropertyEvidence) -> int:
+    names = evidence.check.origin.highlight
+    return names.index(evidence.name) if evidence.name in names else len(names)
 
 
 def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import textwrap
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
@@ -44,6 +45,7 @@ class SavedViolation(NamedTuple):
 def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
     """Write one line per row. If the lines would be too long, rows with equal assumptions share a line below them."""
     width = min(page.width, MAX_SUMMARY_WIDTH) if page.stream.isatty() else MAX_SUMMARY_WIDTH
+    rows = [replace(row, title=f"  {row.title}") if row.is_secondary else row for row in rows]
     title_width = max(text_width(row.title) for row in rows) + 3
     verdict_width = max(text_width(row.verdict) for row in rows) + 3
     if title_width + verdict_width + max(text_width(row.assumptions) for row in rows) <= width:
@@ -52,8 +54,13 @@ def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
             page.line(_padded(row.title, title_width), verdict, (row.assumptions, DIM), wraps=False)
         return
     indent = min(title_width, width // 2)
-    for number, (assumptions, group) in enumerate(itertools.groupby(rows, key=lambda row: row.assumptions)):
-        if number:
+    common = [premise for premise in rows[0].premises if all(premise in row.premises for row in rows)]
+    if len({row.premises for row in rows}) == 1:
+        common = []
+    rows = [replace(row, premises=tuple(each for each in row.premises if each not in common)) for row in rows]
+    for number, (assumptions, members) in enumerate(itertools.groupby(rows, key=lambda row: row.assumptions)):
+        group = list(members)
+        if number and not group[0].is_secondary:
             page.blank()
         for row in group:
             first, *rest = textwrap.wrap(row.verdict, width - indent, break_on_hyphens=False)
@@ -62,6 +69,9 @@ def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:
                 page.line((line, row.style), indent=indent, wraps=False)
         for line in textwrap.wrap(assumptions and f"assuming {assumptions}", width - 2, break_on_hyphens=False):
             page.line((line, DIM), indent=2, wraps=False)
+    if common:
+        page.blank()
+        page.line((f"All assuming {', '.join(common)}", DIM))
 
 
 def outcome_style(outcome: CheckOutcome) -> str:

@@ -82,7 +82,7 @@ def project(tmp_path, monkeypatch):
     ("old", "new", "line", "summary"),
     [
         ("n < 3", "n < 6", 12, "Step 3 is new: before this edit, step() was disabled by has_room (m.py:8)."),
-        ("n = 3", "n = 7", 17, "Step 2 is new: before this edit, jump() left n = 3 (now 7)."),
+        ("n = 3", "n = 7", 17, "Step 2 sets n to 7; before this edit, to 3."),
         ("n = 3", "n += 30", 17, "Step 2 is new: before this edit, jump() did not fail."),
         ("n <= 5", "n <= 2", 21, "No step is new, but before this edit, small held after the last one."),
         ("n < 3", "n < 1", 12, "the run continued with step(), which is now disabled by has_room (m.py:8)."),

@@ -276,3 +276,13 @@ def test_controls_have_accessible_names(visit, report):
     )
     assert page.locator("button, input").count() > 4
     assert nameless == 0
+
+
+@pytest.mark.slow
+def test_lane_names_stay_in_view_while_the_page_scrolls(visit, report):
+    page = visit(report)
+    page.set_viewport_size({"width": 1280, "height": 300})
+    names = page.locator(".lane-names").first
+    page.evaluate("top => scrollBy({top, behavior: 'instant'})", names.bounding_box()["y"] + 60)
+    expect(names).to_have_attribute("transform", re.compile(r"translate\(0 [1-9]"))
+    assert -1 <= names.bounding_box()["y"] < 60

@@ -103,7 +103,8 @@ def test_z3_column_appears_only_if_z3_ran(beside, holding):
 def test_undecided_property_has_explanatory_remark(beside, violated):
     remarks = page(beside).count('<small class="remark">')
     # Five properties (not inductive, trivial, beyond the bounds, timed out, vacuous) and one action never taken.
-    assert remarks == 5 + 1
+    assert remarks - page(beside).count(">proved with ") == 5 + 1
+    assert ">proved with " in page(beside)
     stopped = Inconclusive(StoppedAtViolation())
     properties = (violated.properties[0], replace(violated.properties[1], verdict=stopped))
     assert page(replace(violated, properties=properties)).count(stopped.reason) == 1

@@ -67,7 +67,9 @@ def test_only_and_hide_filter_variables(quorate, saved):
     rest = states(quorate("show", saved, "--hide", "rm_state", "--format", "json"))
     assert {tuple(state) for state in rest} == {("tm_state", "tm_prepared", "network")}
     assert "rm_state" in quorate("show", saved, "--format", "svg").out
-    assert "rm_state" not in quorate("show", saved, "--hide", "rm_state", "--format", "svg").out
+    assert (
+        "rm_state" not in quorate("show", saved, "--hide", "rm_state", "--format", "svg").out.partition("Violated")[0]
+    )
 
 
 def test_hiding_network_keeps_message_arrows(quorate, saved):

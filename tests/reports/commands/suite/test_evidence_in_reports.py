@@ -1,0 +1,89 @@
+"""A report states its origin and its lemmas, and calls a proof bounded unless it covers every value of the bound."""
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import z3
+from bs4 import BeautifulSoup
+
+from quorate_reports.html.provenance import describe_provenance
+
+MODEL = """
+from quorate import *
+
+class Terms(Model):
+    n = Param(2)
+    top = Bound(2)
+    N = Node(n)
+    term = Map(N, Int(0, top + n + 2), init=0)
+    voted = Map(N, Int(0, top + n + 2), init=0)
+
+    @action(i=N)
+    def advance(self, i):
+        within({bound})
+        self.term[i] += 1
+
+    @action(i=N)
+    def vote(self, i):
+        self.voted[i] = self.term[i]
+
+    @invariant
+    def low_terms(self):
+        return all(self.term[i] <= self.top + self.n + 1 for i in self.N)
+
+    @invariant
+    def low_votes(self):
+        return all(self.voted[i] <= self.top + self.n + 1 for i in self.N)
+
+class Derived(Terms):
+    @action(i=Terms.N)
+    def forget(self, i):
+        self.voted[i] = 0
+"""
+SUITE = """
+highlight = ["low_votes"]
+titles = { low_votes = "Low votes" }
+[[check]]
+model = "terms.py:Terms"
+engine = "prove"
+parameters = { n = "any", top = "any" }
+[[check]]
+model = "terms.py:Derived"
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("bound", "scope"),
+    [
+        ("self.term[i] < self.top", "and any top"),
+        ("self.term[i] < self.n", "within the bounds"),
+        ("self.term[i] + self.top < self.top + 2", "within the bounds"),
+    ],
+)
+def test_a_property_has_one_line_with_its_scope_and_the_report_lists_its_lemmas(quorate, bound, scope):
+    Path("terms.py").write_text(MODEL.format(bound=bound))
+    Path("quorate.toml").write_text(SUITE)
+    output = quorate("test", "--workers", "1").out
+    assert re.search(f"\nLow votes +proved for any size {scope}.*\n  in Derived +holds", output)
+    page = BeautifulSoup(Path("quorate-out/test-report.html").read_text(encoding="utf-8"), "html.parser")
+    assert "low_votes: proved with low_terms" in page.select_one(".lemmas").text
+    assert f"z3 {z3.get_version_string()}" in page.select_one(".provenance").text
+
+
+def test_the_commit_is_qualified_unless_it_has_the_files(tmp_path):
+    def git(*arguments):
+        identity = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
+        return subprocess.check_output(["git", *identity, *arguments], cwd=tmp_path, text=True)
+
+    model = tmp_path / "model.py"
+    model.write_text("")
+    git("init", "-q")
+    assert describe_provenance([model]).endswith("without a git commit.")
+    git("add", ".")
+    git("commit", "-qm", "Add a model")
+    assert describe_provenance([model]).endswith(f"at commit {git('rev-parse', 'HEAD')[:7]}.")
+    (tmp_path / "helper.py").write_text("")
+    assert describe_provenance([model]).endswith("with uncommitted changes.")
