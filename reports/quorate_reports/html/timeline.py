@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_values import LaneValue
 from quorate_reports.diagrams.sequence.text_values import drawn_values
 from quorate_reports.text.values import Change

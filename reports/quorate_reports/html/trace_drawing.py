@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from markupsafe import Markup
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.sequence.diagram import Highlight, SequenceDiagram, build_diagram
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram_data import Highlight, SequenceDiagram
 from quorate_reports.diagrams.sequence.svg import overview_to_inline_svg, sequence_to_inline_svg
 from quorate_reports.text.values import printable
 

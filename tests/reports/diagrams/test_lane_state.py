@@ -12,7 +12,8 @@ from quorate.execution.property_read_set import with_property_info
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate_models.paxos import IgnoresVotes
 from quorate_reports.commands.show.view_options import build_view
-from quorate_reports.diagrams.sequence.diagram import MessageArrow, build_diagram
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram_data import MessageArrow
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from rich.cells import cell_len
 from tests.reports.diagrams.svg_geometry import SVG, layout_faults
 
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, Lane, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import DiagramRow, Lane, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
 from quorate_reports.diagrams.sequence.message_matching import DeliveryStatus
 from quorate_reports.diagrams.sequence.shapes import wrap_text

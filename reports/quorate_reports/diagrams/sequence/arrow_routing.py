@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from quorate_reports.diagrams.sequence.diagram import MessageArrow
+from quorate_reports.diagrams.sequence.diagram_data import MessageArrow
 from quorate_reports.diagrams.sequence.shapes import Rect, Shape, Stroke
 
 LANE_WIDTH = 12

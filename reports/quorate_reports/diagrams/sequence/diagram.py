@@ -1,14 +1,10 @@
-"""The data model of a sequence diagram: a lane per node or shared variable, a row per step, an arrow per message."""
+"""Construction of the sequence diagram of a trace."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import Literal
+from dataclasses import replace
 
-from quorate.data.divergence import VersionDivergence
 from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import (
     actor_key,
@@ -18,17 +14,24 @@ from quorate_reports.diagrams.sequence.actor_lanes import (
     with_inferred_actor,
     without_actor,
 )
-from quorate_reports.diagrams.sequence.lane_state import LaneState, LaneValue
+from quorate_reports.diagrams.sequence.diagram_data import (
+    DiagramRow,
+    Highlight,
+    Lane,
+    MessageArrow,
+    Outage,
+    SequenceDiagram,
+)
+from quorate_reports.diagrams.sequence.lane_state import LaneState
 from quorate_reports.diagrams.sequence.message_labels import DrawnMessage, label_messages
 from quorate_reports.diagrams.sequence.message_matching import (
     NETWORK_FAULTS,
-    DeliveryStatus,
     MessageEdge,
     failing_step,
     is_message,
     match_messages,
 )
-from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in, node_state
+from quorate_reports.diagrams.sequence.tracked_variables import is_same_key, messages_in, node_state
 from quorate_reports.text.nearest_state import describe_difference, unreachable_parts
 from quorate_reports.text.values import (
     Change,
@@ -55,185 +58,8 @@ MAX_NODE_LANES = 8
 STATE_LINE_CHARS = 60
 """A variable whose formatted value is longer than this is split into several lines."""
 
-Highlight = Literal["plain", "here", "bad", "good"]
-"""The emphasis of a row: none, the current step of an interactive walk, a violation or a witness."""
-
-IDLE_CALL = "call that changes nothing there"
-
 HEAL_KEY = ""
 """The placeholder node name for steps that heal a partition, which run on no node."""
-
-
-@dataclass(frozen=True)
-class Lane:
-    """A lifeline in a sequence diagram: for a node, another actor, a shared `variable`, or the remaining steps."""
-
-    name: str
-    is_node: bool
-    variable: TrackedVariable | None = None
-
-
-@dataclass(frozen=True)
-class DiagramRow:
-    """One step of a sequence diagram and its resulting state.
-
-    `label` is the step number or "start". `lane` is a lane index, or None for the start and for network steps. `call`
-    has all arguments, while `short_call` omits the node, partners and message, which are drawn. `fails` means that the
-    step has no successor state. `partners` are lanes that take part without a message, and `writes` are the lanes of
-    changed variables. `sent` holds the formatted outgoing messages and
-    `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`. `is_titled`
-    means that `action` is the step's title, which is never truncated. `lane_values` holds the values on each lane after
-    the step, including the single value of a variable lane; `changes` omits them.
-    """
-
-    label: str
-    lane: int | None
-    action: str
-    call: str
-    short_call: str
-    highlight: Highlight
-    fails: bool = False
-    changes: tuple[Change, ...] = ()
-    state: tuple[tuple[str, tuple[LabeledValue, ...]], ...] = ()
-    partners: tuple[int, ...] = ()
-    writes: tuple[int, ...] = ()
-    failure: str | None = None
-    sent: tuple[str, ...] = ()
-    is_guess: bool = False
-    is_titled: bool = False
-    lane_values: tuple[tuple[LaneValue, ...], ...] = ()
-    callee: int | None = None
-    """The partner that the step calls, if any. A call is an arrow from `lane` to `callee` within the row."""
-    is_idle_call: bool = False
-    """True if the call changes no state of the `callee`."""
-    milestones: tuple[str, ...] = ()
-    is_last_write: bool = False
-    """True if the step precedes the highlighted one, and is the last to change a value that decides the verdict."""
-    is_new: bool = False
-    """True if the model's previous version would not take the step."""
-
-
-@dataclass(frozen=True)
-class MessageArrow:
-    """A message between the rows `start` and `end`, which, like `status`, are as in `MessageEdge`.
-
-    `source` and `target` are lane indices, or None if unknown; an unreceived message targets its addressee. `tag` is
-    the message type, `fields` omits the fields that the lanes already show, and `full_text` is the entire message.
-    """
-
-    status: DeliveryStatus
-    start: int | None
-    source: int | None
-    end: int | None
-    target: int | None
-    tag: str
-    fields: str
-    full_text: str
-    short_fields: str = ""
-    """The fewest `fields` that distinguish the message from the others in its diagram. Never truncate them."""
-    handler: str = ""
-    """The handler that ignores the message or, if `is_rejected`, whose guard is false for it."""
-    is_rejected: bool = False
-    is_deciding: bool = False
-    """True if a new, violating or repeating step or a last write receives the message. All its fields are shown."""
-
-    @property
-    def outcome(self) -> str:
-        """The fate of an ignored or rejected message, such as "ignored by on_vote()", or "" for any other."""
-        if self.status == "in flight" and self.is_rejected:
-            return f"never accepted by {self.handler}()"
-        if self.status != "ignored":
-            return ""
-        return ("rejected" if self.is_rejected else "ignored") + (f" by {self.handler}()" if self.handler else "")
-
-    @property
-    def label(self) -> str:
-        """The message without its sender and receiver fields: `Vote(term=1)`."""
-        return f"{self.tag}({self.fields})" if self.fields else self.tag
-
-    @property
-    def is_delayed(self) -> bool:
-        """True if other steps occur between the send and the receive."""
-        return self.end is not None and self.end - (self.start or 0) > 1
-
-
-@dataclass(frozen=True)
-class Outage:
-    """The rows in which a node is crashed ("down") or partitioned ("apart"). `end` is None if it never recovers."""
-
-    lane: int
-    kind: Literal["down", "apart"]
-    start: int
-    end: int | None
-
-
-@dataclass(frozen=True)
-class SequenceDiagram:
-    """The content of a sequence diagram, independent of layout and output format.
-
-    `doc` is the property's docstring and `model_call` the model with its parameters. `reasons` explain the outcome; the
-    first is a false condition (if `is_false`) or the message of a failed step. A lasso's repeated state is at row
-    `loop`: the last row leads back to it if `returns`, otherwise the execution stops there. `shows_initial_state` is
-    set if the start is not implied by the model.
-    """
-
-    headline: str
-    doc: str
-    model_call: str
-    lanes: tuple[Lane, ...]
-    rows: tuple[DiagramRow, ...]
-    arrows: tuple[MessageArrow, ...]
-    outages: tuple[Outage, ...]
-    reasons: tuple[str, ...]
-    is_witness: bool
-    is_false: bool
-    marks_difference: bool = False
-    """True if the milestones of the first row say how it differs from the nearest reachable state."""
-    shows_initial_state: bool = False
-    loop: int | None = None
-    returns: bool = False
-    fault_context: tuple[str, ...] = ()
-    """The failing statement, to which the message of a failed step refers, and the values that it reads."""
-    divergence: VersionDivergence | None = None
-
-    @property
-    def node_lane_count(self) -> int:
-        """The number of lanes that precede the variable lanes."""
-        return sum(lane.variable is None for lane in self.lanes)
-
-    @cached_property
-    def incoming_arrows(self) -> dict[int, tuple[MessageArrow, ...]]:
-        """The arrows that end at each row, by row index: the received message first, then those that are read."""
-        by_row = dict[int, tuple[MessageArrow, ...]]()
-        for arrow in self.arrows:
-            if arrow.end is not None:
-                by_row[arrow.end] = (*by_row.get(arrow.end, ()), arrow)
-        return by_row
-
-    @cached_property
-    def undelivered_arrows(self) -> dict[int | None, list[MessageArrow]]:
-        """The messages that are never received, by the index of the row that sends them."""
-        by_row = dict[int | None, list[MessageArrow]]()
-        for arrow in self.arrows:
-            if arrow.end is None:
-                by_row.setdefault(arrow.start, []).append(arrow)
-        return by_row
-
-    def named_lane(self, text: str) -> int | None:
-        """Return the node or actor that a milestone is about: the only one it names, or the one it starts with."""
-        names = [lane.name for lane in self.lanes[: self.node_lane_count]]
-        found = {lane: re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) for lane, name in enumerate(names)}
-        starts = {lane: match.start() for lane, match in found.items() if match}
-        nodes = [lane for lane in starts if self.lanes[lane].is_node]
-        leading = (lane for lane, start in starts.items() if start == 0)
-        return next(leading, nodes[0] if len(nodes) == 1 else None)
-
-    def linked_lanes(self, index: int) -> tuple[int, ...]:
-        """Return the lanes of a step's partner nodes and, unless a message arrives from the right, of the variables
-        that it writes."""
-        row, arrows = self.rows[index], self.incoming_arrows.get(index, ())
-        is_blocked = any(arrow.status != "kept" and (arrow.source or 0) >= (row.lane or 0) for arrow in arrows)
-        return (*row.partners, *(lane for lane in row.writes if lane != row.lane and not is_blocked))
 
 
 def build_diagram(trace: Trace, view: StateView | None = None) -> SequenceDiagram:
@@ -427,8 +253,20 @@ class _DiagramBuilder:
                 short_fields=label.short_fields,
                 handler="" if response is None else printable(response.handler),
                 is_deciding=edge.end is not None and self._is_deciding(edge.end),
+                is_blamed=self._is_blamed(edge),
                 is_rejected=response is not None and response.is_rejected,
             )
+
+    def _is_blamed(self, edge: MessageEdge) -> bool:
+        last = self.trace.steps[-1].state
+        for name, *keys in self.trace.decided_by:
+            value = last.get(name)
+            if len(keys) == 1 and edge.message in (messages_in(value) or ()):
+                # An earlier copy that a handler consumed is no longer in the state.
+                is_present = edge.end is None or edge.status == "read" or bool(_set_elements(value))
+                if is_present and is_same_key(keys[0], format_value(edge.message)):
+                    return True
+        return False
 
     def _is_deciding(self, number: int) -> bool:
         is_marked = self.trace.is_new_step(number) or number in self.lane_state.last_writes

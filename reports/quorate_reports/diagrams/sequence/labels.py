@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from math import ceil
 
 from quorate_reports.diagrams.palette import SHADE_COUNT
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, Lane, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import DiagramRow, Lane, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_state import Cell, LaneValue
 from quorate_reports.diagrams.sequence.shapes import (
     CHAR_PX,
@@ -41,10 +41,10 @@ def lane_label(lane: Lane, width: float) -> ShapeBlock:
 
 
 def step_label(row: DiagramRow, width: float) -> ShapeBlock:
-    """Return a step's title or call. Injected faults and inferred steps are framed."""
+    """Return a step's title or call. Injected faults, inferred steps and steps of no node are framed."""
     text = f"✗ {row.short_call}" if row.fails else row.short_call
     name, bracket, arguments = (text, "", "") if row.is_titled else text.partition("(")
-    frame = " fault" * bool(row.failure) + " guess" * row.is_guess
+    frame = " fault" * bool(row.failure) + " guess" * row.is_guess + " global" * (row.lane is None and not row.failure)
     width -= 10 if frame else 0
     parts = [paragraph(name, width, f"step {row.highlight}"), paragraph(bracket + arguments, width, "soft")]
     label = flow(parts, width, 0, 0)
@@ -61,7 +61,7 @@ def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Sha
     is_shortened = not arrow.is_deciding and (arrow.status == "kept" or text_width(arrow.fields) > MAX_FIELD_CHARS)
     fields = arrow.short_fields if is_shortened else arrow.fields
     parts = [
-        paragraph(arrow.tag, width, "message"),
+        _badge("", arrow.tag, width, is_blamed=True) if arrow.is_blamed else paragraph(arrow.tag, width, "message"),
         paragraph(f"to {addressee}" if addressee else "", width, "message"),
         paragraph(fields if fields == arrow.fields else f"{fields}, …".removeprefix(", "), width, "soft"),
         paragraph(arrow.outcome or STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
@@ -125,7 +125,8 @@ def sequence_cell(cell: Cell, width: float) -> ShapeBlock:
 def node_dot(cell: Cell) -> ShapeBlock:
     """Return a node's dot in a set of nodes: filled for a member, and inside a square if it decides the verdict."""
     shapes: list[Shape] = [Rect("frame", 0, 2, DOT_SIZE + 6, DOT_SIZE + 6)] if cell.is_blamed else []
-    shapes.append(Rect("dot" if cell.is_filled else "dot hollow", 3, 5, DOT_SIZE, DOT_SIZE, DOT_SIZE / 2))
+    css = "dot hollow" if not cell.is_filled else "dot blamed" if cell.is_blamed else "dot"
+    shapes.append(Rect(css, 3, 5, DOT_SIZE, DOT_SIZE, DOT_SIZE / 2))
     return ShapeBlock(DOT_SIZE + 6, 19, tuple(shapes))
 
 

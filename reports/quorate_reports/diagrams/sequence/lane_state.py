@@ -14,7 +14,7 @@ from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, Value
 from quorate_reports.diagrams.sequence.last_writes import last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
-from quorate_reports.text.values import Change, format_value, printable
+from quorate_reports.text.values import Change, printable
 from quorate_reports.text.view import TIME_VAR, StateView
 
 __all__ = ["Cell", "LaneState", "LaneValue"]
@@ -68,15 +68,7 @@ class LaneState:
         self._on_nodes = self._style_groups(self._select_node_groups())
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
-        self._deciding_sends = self._find_deciding_sends()
         self.last_writes = last_writes(trace)
-
-    def _find_deciding_sends(self) -> set[int]:
-        """Return the rows that send a deciding message, if only messages decide. The values they write are blamed."""
-        if any(path[0] in self._variables for path in self._trace.decided_by):
-            return set()
-        messages = {path[1] for path in self._trace.decided_by if len(path) == 2}
-        return {row for row, step in enumerate(self._trace.steps) if messages & set(map(format_value, step.sent))}
 
     def values_at(self, row: int, lane_count: int, *, is_last: bool) -> tuple[tuple[LaneValue, ...], ...]:
         """Return the values on each lane after a row's step. The lanes of `shared` are the last ones."""
@@ -92,8 +84,6 @@ class LaneState:
         self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
     ) -> LaneValue:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
-        if row in self._deciding_sends and tracked.changes_at(row):
-            return replace(style.lane_value(tracked, row, deciding), is_blamed=True)
         value = style.lane_value(tracked, row, deciding)
         if not deciding and tracked.changes_at(row) and tracked.deciding_parts(self.last_writes.get(row, ())):
             return replace(value, is_last_write=True)

@@ -35,7 +35,7 @@ class LaneValue:
     `variable` is its label and `text` the entire value. `shade` is a palette index that is stable for a value within a
     diagram. A lane has at most one value of kind "enum", which colors it. In the first row, `is_changed` is set for
     the enum and for values that are not zero or empty. `is_blamed` is set in the last row if the value, or one of its
-    `cells`, decides the verdict. If only messages decide it, it is set for the values written when they were sent.
+    `cells`, decides the verdict.
     `is_last_write` is set in the earlier row that last changed a deciding part of the value.
     """
 

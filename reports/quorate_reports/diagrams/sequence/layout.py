@@ -27,7 +27,7 @@ from quorate_reports.diagrams.sequence.arrow_routing import (
     open_start,
     straight_arrow,
 )
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import (
     lane_label,
     message_label,

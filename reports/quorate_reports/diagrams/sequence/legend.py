@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, straight_arrow
-from quorate_reports.diagrams.sequence.diagram import IDLE_CALL, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import IDLE_CALL, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
@@ -87,7 +87,7 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
             framed(paragraph("◆", SAMPLE_WIDTH, "inverse"), "milestone"),
             NEAREST_STATE if diagram.marks_difference else "milestone",
         )
-    if any(value.is_blamed or any(cell.is_blamed for cell in value.cells) for value in values):
+    if any(value.is_blamed for value in values) or any(arrow.is_blamed for arrow in diagram.arrows):
         yield _swatch("blamed"), "decides the result" if diagram.is_witness else "decides the violation"
     if any(row.is_last_write for row in rows):
         yield _swatch("last-write"), LAST_WRITE

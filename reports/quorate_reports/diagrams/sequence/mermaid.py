@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import DiagramRow, MessageArrow, SequenceDiagram
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.text_values import blame_mark, drawn_values
 from quorate_reports.text.steps import NEW_STEP_LABEL

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain, groupby, pairwise
 
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 
 MAX_STEPS_WITHOUT_OVERVIEW = 12
 PANEL_COUNT = 5

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import message_label, milestone_label, new_step_mark, state_label
 from quorate_reports.diagrams.sequence.lane_values import LaneValue
 from quorate_reports.diagrams.sequence.overview import OverviewPanel, build_overview

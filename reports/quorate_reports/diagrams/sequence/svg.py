@@ -8,7 +8,7 @@ from itertools import groupby
 
 from quorate.data.trace import VIOLATED_HEADING
 from quorate_reports.diagrams.sequence.arrow_routing import LANE_WIDTH
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import shade_class
 from quorate_reports.diagrams.sequence.layout import MARGIN, MAX_WIDTH, compute_layout
 from quorate_reports.diagrams.sequence.legend import legend

@@ -6,14 +6,8 @@ from collections.abc import Iterator
 from itertools import accumulate
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.sequence.diagram import (
-    IDLE_CALL,
-    DiagramRow,
-    MessageArrow,
-    Outage,
-    SequenceDiagram,
-    build_diagram,
-)
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram_data import IDLE_CALL, DiagramRow, MessageArrow, Outage, SequenceDiagram
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
 from quorate_reports.diagrams.sequence.text_values import (
     Placement,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from quorate_reports.diagrams.sequence.diagram import SequenceDiagram
+from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_state import LaneValue
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.styled import Segment

@@ -15,7 +15,7 @@ from quorate import *
 
 class Terms(Model):
     n = Param(2)
-    top = Bound(2)
+    top = Bound(2, minimum=0)
     N = Node(n)
     term = Map(N, Int(0, top + n + 2), init=0)
     voted = Map(N, Int(0, top + n + 2), init=0)
