@@ -52,6 +52,9 @@ def written_condition(node: ast.expr, env: dict[str, Any], printer: SourcePrinte
             left, right = (parenthesize_operand(printer.as_written(side), node) for side in sides)
             text = f"{left} {POSITIVE_OPERATORS[type(operator)]} {right}"
             outcome = "is true"
+        case ast.Compare(subject, [ast.Is()], [ast.Constant(None)]) if value is False:
+            text = f"{parenthesize_operand(printer.as_written(subject), node)} is not None"
+            outcome = "is true"
     bound = dict(printer.bindings)
     is_trivial = bool(sides) and all(
         printer.as_written(side) in bound and isinstance(try_eval(side, env), NodeValue) for side in sides
@@ -151,6 +154,6 @@ def format_bindings(bindings: Bindings) -> str:
 
 def _is_implied(condition: WrittenCondition, conditions: Sequence[WrittenCondition]) -> bool:
     """Return True for a trivial test, and for a test against None that only guards another condition."""
-    subject, is_test, _ = condition.text.partition(" is None" if condition.outcome == "is false" else " is not None")
+    subject, is_test, _ = condition.text.partition(" is not None")
     uses = (other.text for other in conditions if not other.text.endswith(" None"))
     return condition.is_trivial or (bool(is_test) and any(subject in text for text in uses))

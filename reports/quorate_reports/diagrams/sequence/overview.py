@@ -100,7 +100,7 @@ def _events(diagram: SequenceDiagram, number: int, *, is_last: bool) -> Iterator
     elif arrow.status == "lost":
         yield f"{arrow.tag} is lost"
     elif arrow.is_delayed and arrow.start:
-        yield f"gets {arrow.tag} of step {arrow.start}"
+        yield f"gets {arrow.tag} of step {arrow.start}{' again' if arrow.status == 'again' else ''}"
     elif is_last or row.is_new:
         yield f"gets {arrow.tag}"
     if arrow is not None and row.lane is not None:
