@@ -51,7 +51,10 @@ class LaneState:
         self._variables = {tracked.variable: tracked for tracked in variables if not is_network(tracked.history)}
         # A choice by the user or the model replaces the automatic one.
         self._requested = [name for name in self._variables if name in (view.only or trace.diagram_variables)]
-        read = [name for name in self._variables if name in trace.reads and not self._requested]
+        # A failed statement has no property, but it names the values that it read.
+        sources = " ".join(source for source, _ in trace.fault.values) if trace.fault else ""
+        reads = {*trace.reads, *re.findall(r"\bself\.(\w+)", sources)}
+        read = [name for name in self._variables if name in reads and not self._requested]
         # Variables that decide the property have priority.
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
         for name in set(trace.bound_counters) - {*self._requested, *self._read}:
