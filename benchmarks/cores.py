@@ -18,6 +18,7 @@ from quorate.language.loading.finder import find_model
 from quorate.search.batches import Batches, SuccessorBatch
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 TURNS = 9
 SEARCHES = (
@@ -41,7 +42,7 @@ def prepared(number: int) -> Callable[[int], BreadthFirstSearch]:
     kernel = build_kernel(build.system(asked), build.cache_dir, quick=False)
     initial = [kernel.codec.encode(state) for state in model.initial_states()]
     return lambda threads: BreadthFirstSearch(
-        kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads
+        kernel, initial, [0] * len(model.constraints()), SearchOptions(Limits(), threads=threads)
     )
 
 

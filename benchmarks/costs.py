@@ -16,6 +16,7 @@ from quorate.codegen.kernel import build_kernel
 from quorate.compiler.compile import compile_model
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 from quorate_models.paxos import Paxos
 from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import TwoPhaseCommit
@@ -48,7 +49,9 @@ def observing(table: Table) -> None:
         initial = [kernels[0].codec.encode(state) for state in model.initial_states()]
         seconds: list[list[float]] = [[], []]
         for turn in range(2 * TURNS):
-            search = BreadthFirstSearch(kernels[turn % 2], initial, [0] * len(model.constraints()), Limits())
+            search = BreadthFirstSearch(
+                kernels[turn % 2], initial, [0] * len(model.constraints()), SearchOptions(Limits(), threads=1)
+            )
             began = time.process_time()
             search.run()
             seconds[turn % 2].append(time.process_time() - began)

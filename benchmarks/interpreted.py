@@ -10,8 +10,9 @@ from collections.abc import Collection
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 SEARCHES = (
     ("two-phase-commit", {"resource_managers": 7}, "tm_commit"),

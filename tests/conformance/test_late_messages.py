@@ -12,8 +12,9 @@ from quorate import check
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
 from quorate.search import batches
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 from quorate.search.symmetry import reduction
 
 NODES = range(3)

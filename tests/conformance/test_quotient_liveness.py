@@ -32,11 +32,12 @@ from quorate import (
 )
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
 from quorate.search.liveness.edge_permutations import EdgePermutations
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.liveness import LivenessChecker
+from quorate.search.options import SearchOptions
 from quorate.search.symmetry import reduction
 
 

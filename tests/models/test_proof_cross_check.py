@@ -7,6 +7,7 @@ from quorate.analyses.prove.parameterized.small_instance_check import find_contr
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
 
@@ -15,7 +16,9 @@ def is_contradicted(spec):
     properties = [prop for prop in build.model.model_properties() if prop._is_provable]
     free = free_parameters(find_model("raft")(), ())
     with StateSpaceCache(properties, lambda: False) as spaces:
-        return find_contradicting_instance(build, free, [prop.name for prop in properties], spaces, None) is not None
+        return (
+            find_contradicting_instance(build, free, [prop.name for prop in properties], spaces, Deadline()) is not None
+        )
 
 
 @pytest.mark.slow

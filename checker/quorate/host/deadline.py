@@ -6,6 +6,7 @@ Work without a central loop, such as building an SMT formula, can take minutes a
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -22,6 +23,7 @@ class Deadline:
     """A time limit of `seconds` (None for unlimited), combined with an `interrupted` callback.
 
     With `time.process_time` as the `clock`, the limit is on CPU time, so results do not depend on machine load.
+    Calling a deadline returns True once work must stop, so it can be the `interrupted` of a nested phase.
     """
 
     def __init__(
@@ -33,11 +35,34 @@ class Deadline:
         self.clock, self.interrupted = clock, interrupted
         self.expires_at = None if seconds is None else clock() + seconds
 
+    def is_over(self) -> bool:
+        return self.interrupted() or self.is_expired
+
+    __call__ = is_over
+
+    @property
+    def is_expired(self) -> bool:
+        return self.seconds_left <= 0
+
+    @property
+    def seconds_left(self) -> float:
+        """The remaining time, which is infinite without a limit and negative after it."""
+        return math.inf if self.expires_at is None else self.expires_at - self.clock()
+
+    def within(self, seconds: float) -> Deadline:
+        """Return the deadline of a phase that may take at most `seconds` of the remaining time."""
+        seconds = min(seconds, self.seconds_left)
+        return Deadline(None if seconds == math.inf else seconds, self.interrupted, self.clock)
+
+    def share(self, fraction: float) -> Deadline:
+        """Return the deadline of a phase that may take a positive fraction of the remaining time."""
+        return self.within(fraction * self.seconds_left)
+
     def check(self) -> None:
         """Raise KeyboardInterrupt if interrupted, or DeadlineExceeded if the time is up."""
         if self.interrupted():
             raise KeyboardInterrupt
-        if self.expires_at is not None and self.clock() >= self.expires_at:
+        if self.is_expired:
             raise DeadlineExceeded
 
     @property

@@ -7,9 +7,10 @@ from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate.search.compiled_initial_states import compile_initial_states
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.initial_states import MIN_CHOICES_TO_COMPILE
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 SHIPPED = [name for name in installed_model_names() if any(one.kind == "init" for one in find_model(name)().actions)]
 

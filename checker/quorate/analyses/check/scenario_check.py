@@ -22,8 +22,9 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import SearchOptions, search_kernel
+from quorate.search.exploration import search_kernel
 from quorate.search.limits import Limits, run_until_stopped
+from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
 
 CheckFunction: TypeAlias = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]
@@ -106,7 +107,7 @@ class ScenarioChecker:
         model = self.scenario.model
         kernel = search_kernel(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
         last = kernel.codec.encode(model._interpreter.state_from_data(trace.steps[-1].state))
-        with closing(BreadthFirstSearch(kernel, [last], [], Limits(max_time=self._seconds_left()))) as search:
-            search.interrupted = self.options.interrupted
+        options = SearchOptions(Limits(max_time=self._seconds_left()), self.options.interrupted, threads=1)
+        with closing(BreadthFirstSearch(kernel, [last], [], options)) as search:
             run_until_stopped(search.run)
             return any(violation.kind == "invariant" for violation in search.stats.violations)

@@ -13,11 +13,12 @@ from quorate.data.errors import UsageError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive
 from quorate.language.state import State
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.liveness.graph import TransitionGraph, packed_states
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates
+from quorate.search.options import SearchOptions
 from quorate.search.replay import TraceReplayer
 
 

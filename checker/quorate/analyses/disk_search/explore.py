@@ -83,17 +83,14 @@ class DiskExploration:
 
     def _create_bfs(self, config: TaskConfig, pool: Executor) -> ExternalBFS:
         """Create the search from the last checkpoint. Raises UsageError if the initial states have changed."""
-        run, search = self.in_memory, self.in_memory.search
-        bfs = ExternalBFS(
-            run.kernel, run.initial, search.limits, self.folder, pool, config, self.finder, keep_going=search.keep_going
-        )
+        run = self.in_memory
+        bfs = ExternalBFS(run.kernel, run.initial, run.options, self.folder, pool, config, self.finder)
         if run.initial.stopped is None and not bfs.has_same_initial_states():
             name = type(run.model).__name__
             raise UsageError(
                 f"--store {self.path}: the initial states of {name} have changed since this search began",
                 hint="name a new folder",
             )
-        bfs.interrupted = search.interrupted
         return bfs
 
     def __enter__(self) -> Self:

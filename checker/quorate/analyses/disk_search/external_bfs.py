@@ -37,7 +37,8 @@ from quorate.host.deadline import Deadline
 from quorate.search.batches import combine_counters
 from quorate.search.bfs import LONG_SEARCH_SECONDS, PROGRESS_SECONDS, Violation
 from quorate.search.initial_states import InitialStates
-from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.limits import StopAtLimit
+from quorate.search.options import SearchOptions
 from quorate.search.symmetry.reduction import SymmetryFinder
 
 MAX_VISITED_SETS = 24
@@ -53,20 +54,18 @@ class ExternalBFS(StoredLevels):
         self,
         kernel: Kernel,
         first: InitialStates,
-        limits: Limits,
+        options: SearchOptions,
         folder: SearchDirectory,
         executor: Executor,
         config: TaskConfig,
         symmetry_finder: SymmetryFinder,
-        *,
-        keep_going: bool = False,
     ) -> None:
         super().__init__(
-            kernel, first, limits, folder, TaskRunner(executor, self._check_limits), config, symmetry_finder
+            kernel, first, options.limits, folder, TaskRunner(executor, self._check_limits), config, symmetry_finder
         )
-        self.keep_going = keep_going
+        self.keep_going = options.keep_going
         self.on_progress: Callable[[Progress], None] | None = None
-        self.interrupted: Callable[[], bool] = lambda: False
+        self.interrupted = options.interrupted
         self.on_long_search: Callable[[], None] = lambda: None
         self.began = self.reported = self.checkpointed_at = time.perf_counter()
         self.cpu_start = time.process_time()

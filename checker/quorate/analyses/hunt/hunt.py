@@ -17,11 +17,13 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated
+from quorate.host.deadline import Deadline
 from quorate.language.loading.property_selection import select_properties, usable_lemmas, with_selected_lemmas
 from quorate.language.model import Model
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 
 FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS: 1.0}
 """The seconds that a search gets in the first round, not counting compilation."""
@@ -47,11 +49,10 @@ def hunt(
     searched: Sequence[Values],
     *,
     properties: Sequence[str] | None = None,
-    seconds: float,
-    interrupted: Callable[[], bool],
+    deadline: Deadline,
     on_progress: Callable[[str], None] = lambda line: None,
 ) -> HuntResult:
-    """Look for a violation of the safety `properties` (all by default) for at most `seconds` of CPU time.
+    """Look for a violation of the safety `properties` (all by default) until the `deadline`.
 
     The parameters `free` are raised beyond the assignments `searched`, and the others keep their values in `build`.
     Like the goals of a proof, `properties` may name lemmas.
@@ -59,11 +60,11 @@ def hunt(
     plan = plan_hunt(build.model, free, searched)
     # History variables multiply the states, so the goals that do not read them are searched without them.
     plain, over_history = _split_goals(build.model, properties)
-    reserved = seconds * HISTORY_SHARE if over_history else 0.0
-    first = _run_plan(build, plain, plan, seconds - reserved, interrupted, on_progress)
+    reserved = HISTORY_SHARE if over_history else 0.0
+    first = _run_plan(build, plain, plan, deadline.share(1 - reserved), on_progress)
     if first.violation is not None:
         return first
-    second = _run_plan(build, over_history, plan, seconds - first.seconds, interrupted, on_progress)
+    second = _run_plan(build, over_history, plan, deadline, on_progress)
     return replace(second, instances=max(first.instances, second.instances), seconds=first.seconds + second.seconds)
 
 
@@ -79,8 +80,7 @@ def _run_plan(
     build: ModelBuild,
     safety: Sequence[str],
     plan: Sequence[tuple[Strategy, Values]],
-    seconds: float,
-    interrupted: Callable[[], bool],
+    deadline: Deadline,
     on_progress: Callable[[str], None],
 ) -> HuntResult:
     """Run the plan's searches in rounds, until one finds a violation, all have finished or time is up."""
@@ -92,13 +92,13 @@ def _run_plan(
     for growth in (2**number for number in itertools.count()):
         unfinished = []
         for strategy, values in plan:
-            remaining = started + seconds - time.process_time()
-            if remaining <= 0 or interrupted():
+            remaining = deadline.seconds_left
+            if deadline.is_over():
                 break
             on_progress(f"{strategy.value} with {', '.join(f'{name}={value}' for name, value in values.items())}")
             time_slice = min(remaining, FIRST_SLICES[strategy] * growth)
             try:
-                result = _search(build.with_parameters(values), safety, strategy, time_slice, interrupted)
+                result = _search(build.with_parameters(values), safety, strategy, time_slice, deadline.interrupted)
             except (LoadError, ParameterError):
                 # The model rejects these values, or its states become too large.
                 continue

@@ -9,7 +9,6 @@ from __future__ import annotations
 import dataclasses
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass, field
 from multiprocessing.connection import Connection
 from typing import Any
@@ -32,7 +31,7 @@ from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, 
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
-from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.interrupt import stop_signal
 from quorate.host.processes import is_readable, start_child, stop_child
 from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
@@ -70,7 +69,7 @@ def bounded_check(
         raise UsageError(f"max-depth must be positive, not {max_depth}")
     started, model = time.perf_counter(), as_model_instance(model)
     selected = select_properties(model, properties, temporal=False)
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
+    with stop_signal(interrupted) as stopped:
         process, pipe = start_child(_bmc_main, model, selected, max_depth, max_time)
         try:
             progress, encoded_at = _await_results(pipe, started, max_time, stopped, on_progress or (lambda depth: None))

@@ -6,7 +6,6 @@ goals, and lemma inference for uses of None.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -30,7 +29,6 @@ from quorate.data.reasons.parameterized import InferenceFailure
 from quorate.data.results import FoundLemma
 from quorate.data.verdict import Proved, Violated
 from quorate.host.cache import CacheEntry
-from quorate.host.deadline import Deadline
 from quorate.host.question import UndescribableError
 from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_entry
@@ -55,8 +53,7 @@ class ProofCompletion:
         self.best = best
         self.optional = tuple(options.for_any)
         """The parameters that the proof still tries to generalize, although it need not."""
-        time_left = None if session.deadline is None else session.deadline - time.perf_counter()
-        self.budget = WorkBudget(options.lemma_time, Deadline(time_left, session.spaces.interrupted))
+        self.budget = WorkBudget(options.lemma_time, session.deadline)
         self.why_no_lemmas: InferenceFailure | None = None
         self.missing_lemma: MissingLemma | None = None
         self.false_elsewhere: FalseElsewhere | None = None
@@ -124,7 +121,7 @@ class ProofCompletion:
         is_broken = any(
             item.finding is Finding.FALSE and item.property in tuned for item in attempt.diagnosis.obligations
         )
-        return bool(self._open_goals()) and not (is_violated or is_broken or self.session.stopped())
+        return bool(self._open_goals()) and not (is_violated or is_broken or self.session.deadline.is_over())
 
     def _earlier_failure(self) -> CacheEntry:
         """Return the entry that exists if inference has failed with these hypotheses.
@@ -181,7 +178,7 @@ class ProofCompletion:
         elif not isinstance(self.best.verdict, Violated):
             with saving_queries(None):
                 self.missing_lemma = inference.explain()
-            if self.best.ranking_key == first.ranking_key and not self.session.stopped():
+            if self.best.ranking_key == first.ranking_key and not self.session.deadline.is_over():
                 failure_record.write(b"failed")
 
     def _rule_out_none(self) -> None:
@@ -192,7 +189,10 @@ class ProofCompletion:
         sources = not_none_lemmas(self.build, failures, {prop.name for prop in self.session.candidates})
         guesses = {lemma: source for source in sources for lemma in self._compiled(source)}
         seconds = self.session.exploration_seconds(self.options.explore_time)
-        false = {item.property for item in find_false_lemmas(self.build, list(guesses), seconds, self.session.stopped)}
+        false = {
+            item.property
+            for item in find_false_lemmas(self.build, list(guesses), self.session.deadline.within(seconds))
+        }
         guesses = {lemma: source for lemma, source in guesses.items() if lemma.name not in false}
         if not guesses:
             return

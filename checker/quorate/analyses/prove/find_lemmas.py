@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import time
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,7 +21,7 @@ from quorate.data.reasons.parameterized import InferenceFailure, LemmasUnconfirm
 from quorate.data.results import FoundLemma
 from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.interrupt import stop_signal
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 
@@ -81,7 +80,7 @@ def find_lemmas(
     if not goals:
         raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to infer lemmas for")
     with (
-        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped,
+        stop_signal(interrupted) as stopped,
         StateSpaceCache(goals, stopped) as spaces,
     ):
         free = tuple(dict.fromkeys([*for_any, *node_count_parameters(build.model)]))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
 from quorate.analyses.prove.diagnosis.bypassed_history import find_bypassed_update
@@ -11,6 +11,7 @@ from quorate.analyses.prove.reachability import ReachableSet
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.obligations import FailedObligation, Finding
+from quorate.host.deadline import Deadline
 from quorate.language.properties.base import Property
 from quorate.search.limits import Limits, default_memory_limit
 
@@ -22,14 +23,13 @@ def is_untried(lemma: Property) -> bool:
     return lemma.uses is None and lemma.predicate.__module__.partition(".")[0] not in SHIPPED_PACKAGES
 
 
-def find_false_lemmas(
-    build: ModelBuild, lemmas: Sequence[Property], seconds: float, interrupted: Callable[[], bool]
-) -> Iterator[FailedObligation]:
+def find_false_lemmas(build: ModelBuild, lemmas: Sequence[Property], deadline: Deadline) -> Iterator[FailedObligation]:
     """Yield each lemma that a search of the first reachable states violates, with a shortest counterexample."""
+    seconds = deadline.seconds_left
     if not lemmas or seconds <= 0:
         return
     limits = Limits(MAX_INSTANCE_STATES, None, seconds, default_memory_limit())
-    with suppress(LoadError), ReachableSet(build, lemmas, limits, interrupted) as reachable:
+    with suppress(LoadError), ReachableSet(build, lemmas, limits, deadline.interrupted) as reachable:
         for lemma in lemmas:
             if (trace := reachable.violation_trace(lemma.name)) is not None:
                 yield FailedObligation(

@@ -12,8 +12,9 @@ from quorate.data.trace import Trace
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 from quorate.search.replay import TraceReplayer
 
 

@@ -23,12 +23,12 @@ from quorate.data.reasons.symmetry import SymmetryDisabled
 from quorate.data.results import CheckResult, ReducedSearch, Removed, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline, DeadlineExceeded
-from quorate.host.processes import default_workers
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration, ProgressAnnotator, SearchOptions
+from quorate.search.exploration import Exploration, ProgressAnnotator
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import run_until_stopped
+from quorate.search.options import SearchOptions
 from quorate.search.symmetry.reduction import SymmetryFinder
 from quorate.search.verdicts import CheckResultBuilder
 
@@ -154,9 +154,7 @@ class GroupSearch:
             kernel,
             initial.states,
             initial.dropped,
-            options.limits,
-            keep_going=options.keep_going,
-            threads=default_workers() if options.threads is None else options.threads,
+            options,
             symmetry_finder=SymmetryFinder(system, cache_dir, None if options.symmetry else SymmetryDisabled()),
         )
         with closing(search):
@@ -179,7 +177,6 @@ class GroupSearch:
 
     def _attach(self, search: BreadthFirstSearch) -> None:
         search.limits = replace(search.limits, max_time=self._time_left)
-        search.interrupted = self.options.interrupted
         if self._schedule is not None:
             self._schedule.attach(search)
         if self.options.on_progress is not None:

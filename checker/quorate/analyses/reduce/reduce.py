@@ -22,7 +22,7 @@ from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State
-from quorate.search.exploration import SearchOptions
+from quorate.search.options import SearchOptions
 
 
 def validate_reduce_options(options: SearchOptions, properties: Sequence[Property], along: str | None) -> None:

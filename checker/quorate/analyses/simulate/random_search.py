@@ -19,7 +19,7 @@ from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.search.bfs import NO_PARENT, PROGRESS_SECONDS, BreadthFirstSearch
 from quorate.search.explosion_diagnosis import constant_variables
-from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 PackedPath: TypeAlias = Sequence[PackedState]
 MAX_PATHS_PER_STAGE = 64
@@ -41,23 +41,21 @@ class RandomWalkSearch(BreadthFirstSearch):
         kernel: Kernel,
         initial: list[PackedState],
         dropped: list[int],
-        limits: Limits,
+        options: SearchOptions,
         *,
         seed: int,
         depth: int,
         walks: int | None,
-        deadlock: bool = False,
-        threads: int = 1,
         stages: Sequence[int] = (),
         stage_actions: Sequence[str] = (),
     ) -> None:
-        """Take at most `walks` walks of at most `depth` steps each. Of the `limits`, only the time limit applies.
+        """Take at most `walks` walks of at most `depth` steps each. Of the limits, only the time limit applies.
         Raises UsageError if `depth`, `walks` or `threads` is not positive."""
-        for name, value in (("depth", depth), ("walks", walks), ("threads", threads)):
+        for name, value in (("depth", depth), ("walks", walks), ("threads", options.threads)):
             if value is not None and value < 1:
                 raise UsageError(f"{name} must be positive, not {value}")
-        super().__init__(kernel, initial, dropped, limits, deadlock=deadlock, threads=threads)
-        self.seed, self.depth, self.max_walks, self.threads = seed, depth, walks, threads
+        super().__init__(kernel, initial, dropped, options)
+        self.seed, self.depth, self.max_walks = seed, depth, walks
         self.stages, self.stage_actions = stages, stage_actions
         self.block_size = STAGE_BLOCK_SIZE if stages else WALKS_PER_BLOCK
         self.random = random.Random(seed)

@@ -17,6 +17,7 @@ from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
 from quorate.search.bfs import BreadthFirstSearch, Violation
 from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.options import SearchOptions
 
 PackedState = tuple[int, ...]
 MAX_SHORTCUT_STATES = 20_000
@@ -52,7 +53,8 @@ def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -
     rest = failure.path
     while True:
         limits = Limits(max_states=MAX_SHORTCUT_STATES, max_depth=len(rest) + 1)
-        with closing(BreadthFirstSearch(kernel, [rest[0]], [], limits, deadlock=deadlock)) as search:
+        options = SearchOptions(limits, deadlock=deadlock, threads=1)
+        with closing(BreadthFirstSearch(kernel, [rest[0]], [], options)) as search:
             with suppress(StopAtLimit):
                 search.run()
             if search.stats.violations:
@@ -89,7 +91,7 @@ class _StepRemover:
         return self._pack_failure(states[0], steps)
 
     def _recover_transitions(self, packed: list[PackedState], states: list[State]) -> Iterator[Transition]:
-        with closing(BreadthFirstSearch(self.kernel, packed, [], Limits())) as search:
+        with closing(BreadthFirstSearch(self.kernel, packed, [], SearchOptions(Limits(), threads=1))) as search:
             search.insert_initial_states()
             old = states[0]
             for words, new in zip(pairwise(packed), states[1:], strict=True):

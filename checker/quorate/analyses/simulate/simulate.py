@@ -6,7 +6,7 @@ import math
 import random
 import time
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import closing, nullcontext
+from contextlib import closing
 from dataclasses import replace
 from functools import partial
 from itertools import islice
@@ -19,14 +19,14 @@ from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
 from quorate.data.verdict import Inconclusive
-from quorate.host.interrupt import DeferredInterrupt
-from quorate.host.processes import default_workers
+from quorate.host.interrupt import stop_signal
 from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.state import Transition
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
 from quorate.search.verdicts import CheckResultBuilder
 
@@ -85,7 +85,7 @@ def simulate(
         build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
         model = build.model
     chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop:
+    with stop_signal(interrupted) as stop:
         kernel = build.cached(kernel_for_build, chosen)
         compiled = time.perf_counter()
         seed = random.randrange(SEED_RANGE) if seed is None else seed
@@ -94,16 +94,13 @@ def simulate(
             kernel,
             starts.states,
             starts.dropped,
-            limits,
+            SearchOptions(limits, stop, deadlock=deadlock, threads=threads),
             seed=seed,
             depth=depth if depth is not None else DEFAULT_DEPTH if scenario is None else SCENARIO_DEPTH,
             walks=walks,
-            deadlock=deadlock,
-            threads=default_workers() if threads is None else threads,
             stages=[] if scenario is None else [number for number, prop in enumerate(chosen) if prop in scenario.goals],
             stage_actions=[] if scenario is None else [call.name for call in scenario.pattern.calls],
         )
-        search.interrupted = stop
         search.shrink = partial(shrink_failure, model, kernel, chosen, deadlock=deadlock)
         if on_progress is not None:
             search.on_walks = on_progress

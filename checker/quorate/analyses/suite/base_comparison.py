@@ -26,6 +26,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
 from quorate.data.optional_step import OptionalStep
+from quorate.host.deadline import Deadline
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
 
@@ -114,14 +115,14 @@ class _BaseReview:
                 code = CodeComparison("", record, claims_record(outcome, CheckRecord()))
                 if not code.is_unchanged and (record.code is not None or self.previous.has_edits(outcome.check)):
                     edited.setdefault(outcome.check.spec, []).append(compared)
-        deadline = time.process_time() + COMPARISON_SECONDS
+        deadline = Deadline(COMPARISON_SECONDS, self.interrupted, time.process_time)
         for spec, group in edited.items() if with_steps else ():
             if any(item.check.spec == spec for item in self.changed):
                 continue
             smallest = min(group, key=search_size)
             subject = f'the steps of "{smallest.check.label}" were not compared with {self.previous.base}'
             with OptionalStep(subject, self.notes.append):
-                difference, _ = compare_steps(smallest, self.previous, deadline, self.interrupted)
+                difference, _ = compare_steps(smallest, self.previous, deadline)
                 if not difference.same:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))
 

@@ -16,6 +16,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.divergence.compare import with_divergence
 from quorate.host import shell
+from quorate.host.deadline import Deadline
 from quorate.host.files import portable_path
 from quorate.language.generated_steps import step_label
 from quorate.language.loading.finder import split_spec
@@ -76,10 +77,10 @@ def describe_changes(
     for outcome in changed:
         if outcome.model is not None:
             groups.setdefault(_family(outcome, changed), []).append(outcome)
-    deadline = time.process_time() + COMPARISON_SECONDS
+    deadline = Deadline(COMPARISON_SECONDS, interrupted, time.process_time)
     changes = []
     for group in groups.values():
-        change = _describe_change(sorted(group, key=search_size), previous, deadline, interrupted)
+        change = _describe_change(sorted(group, key=search_size), previous, deadline)
         is_pending = any(item.check == other.check for item in group for other in pending)
         changes.append(replace(change, is_accepted=not is_pending))
     return tuple(changes)
@@ -99,9 +100,7 @@ def search_size(outcome: CheckOutcome) -> tuple[bool, int]:
     return counts.stopped_early or counts.is_reduced, counts.distinct
 
 
-def _describe_change(
-    checks: Sequence[CheckOutcome], previous: PreviousVersions, deadline: float, interrupted: Callable[[], bool]
-) -> BehaviorChange:
+def _describe_change(checks: Sequence[CheckOutcome], previous: PreviousVersions, deadline: Deadline) -> BehaviorChange:
     notes = [f"note: {check.upgrade_note}" for check in checks if check.upgrade_note is not None]
     facts = list(dict.fromkeys([*notes, *(fact for check in checks for fact in check.changes.facts)]))
     recounted = list(dict.fromkeys(action for check in checks for action in check.changes.recounted_actions))
@@ -110,7 +109,7 @@ def _describe_change(
     change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
     errors: list[str] = []
     with OptionalStep("not compared with the previous version", errors.append):
-        change = _with_executions(change, facts, previous, deadline, interrupted)
+        change = _with_executions(change, facts, previous, deadline)
     return replace(change, lines=(*change.lines, *errors))
 
 
@@ -118,8 +117,7 @@ def _with_executions(
     change: BehaviorChange,
     facts: Sequence[str],
     previous: PreviousVersions,
-    deadline: float,
-    interrupted: Callable[[], bool],
+    deadline: Deadline,
 ) -> BehaviorChange:
     """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
     check = change.checks[0].check
@@ -130,7 +128,7 @@ def _with_executions(
         return change
     change = replace(change, command=command)
     try:
-        difference, actions = compare_steps(change.checks[0], previous, deadline, interrupted)
+        difference, actions = compare_steps(change.checks[0], previous, deadline)
     except InternalError:
         raise
     except QuorateError as error:
@@ -163,26 +161,23 @@ def _with_line(change: BehaviorChange, line: str) -> BehaviorChange:
 
 
 def compare_steps(
-    outcome: CheckOutcome, previous: PreviousVersions, deadline: float, interrupted: Callable[[], bool]
+    outcome: CheckOutcome, previous: PreviousVersions, deadline: Deadline
 ) -> tuple[Difference, list[str]]:
     """Return the difference of a check's model from an old version, and the actions where they diverge."""
     # Imported lazily because an unchanged model does not need it.
     from quorate.analyses.diff.diff import compare
 
-    def is_late() -> bool:
-        return time.process_time() > deadline
-
     _, states = search_size(outcome)
     if states > MAX_COMPARED_STATES:
         raise UsageError(f"{states:,} states are too many")
-    if is_late():
+    if deadline.is_expired:
         raise UsageError("out of time")
     old = previous.of(outcome.check).load()
     new = outcome.check.load_instance()
     try:
-        difference = compare(old, new, max_states=MAX_COMPARED_STATES, interrupted=lambda: interrupted() or is_late())
+        difference = compare(old, new, max_states=MAX_COMPARED_STATES, interrupted=deadline)
     except QuorateError as error:
-        if is_late() and not isinstance(error, InternalError):
+        if deadline.is_expired and not isinstance(error, InternalError):
             raise UsageError("out of time") from None
         raise
     sides = ((new, difference.gained), (old, difference.lost))

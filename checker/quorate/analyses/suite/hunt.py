@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
@@ -14,6 +15,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
+from quorate.host.deadline import Deadline
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules
@@ -59,13 +61,13 @@ class BugHunter:
         model = without_rules(load_with_faults(check.spec, check.faults), check.origin.notes.design_choices)
         free, (point,) = check.expand_parameters(model)
         instance = model(**point)
+        seconds = min(self.seconds_left, check.limits.get("max_time", HUNT_SECONDS))
         result = hunt(
             ModelBuild(instance),
             free,
             self._searched_values(lost),
             properties=self._claimed_properties(check, instance),
-            seconds=min(self.seconds_left, check.limits.get("max_time", HUNT_SECONDS)),
-            interrupted=self.interrupted,
+            deadline=Deadline(seconds, self.interrupted, time.process_time),
             on_progress=lambda activity: self.on_progress(f"hunting for a bug: {activity}"),
         )
         self.seconds_left -= result.seconds

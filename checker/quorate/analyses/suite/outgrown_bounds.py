@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import math
 import re
-import time
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -25,6 +24,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.results import CheckResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
+from quorate.host.deadline import Deadline
 from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.params import increment_parameters
 
@@ -90,11 +90,10 @@ class BoundAdviser:
 
     def __init__(self, workers: int, interrupted: Callable[[], bool], on_progress: Callable[[str], None]) -> None:
         self.workers = workers
-        self.interrupted = interrupted
         self.on_progress = on_progress
         self.notes: list[str] = []
         self.bugs: list[CheckOutcome] = []
-        self._deadline = time.monotonic() + TOTAL_SECONDS
+        self._deadline = Deadline(TOTAL_SECONDS, interrupted)
         self._helpful: set[str] = set()
         self._expected_violations: set[Hashable] = set()
 
@@ -118,7 +117,7 @@ class BoundAdviser:
         return tuple(replace(item, problems=item.problems + advice.get(id(item), ())) for item in outcomes)
 
     def _should_stop(self) -> bool:
-        return self.interrupted() or bool(self.bugs) or time.monotonic() > self._deadline
+        return self._deadline.is_over() or bool(self.bugs)
 
     def _try_larger_bounds(self, checks: Sequence[_OutgrownCheck]) -> None:
         """Run one larger search per check at a time, until each check passes or has none left."""

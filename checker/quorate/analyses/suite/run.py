@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -32,7 +31,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
-from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.interrupt import DeferredInterrupt, stop_signal
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
 
@@ -104,7 +103,7 @@ def run_suite(
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with (
         snapshot.copy().in_use(),
-        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as is_interrupted,
+        stop_signal(interrupted) as is_interrupted,
     ):
 
         def stopped() -> bool:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from quorate.data.errors import InternalError, UsageError
+from quorate.host.interrupt import abort_if_overdue
 
 
 def _unsupported_platform_error(cause: Exception) -> UsageError:
@@ -66,6 +67,7 @@ def machine_key() -> str:
 
 def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
     """Verify LLVM IR, optimize it unless `quick`, and compile it. Raises InternalError if the IR is not valid."""
+    abort_if_overdue()
     with _LOCK:
         return _compile(text, quick=quick, unroll=unroll)
 

@@ -9,8 +9,9 @@ from quorate.data.errors import UsageError
 from quorate.extensions.conformance.limits import MAX_POSSIBLE_STATES
 from quorate.language.model import Model
 from quorate.language.state import State
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 
 
 def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[State]:

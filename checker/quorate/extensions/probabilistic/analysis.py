@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import nullcontext
 from dataclasses import replace
 from fractions import Fraction
 from pathlib import Path
@@ -35,14 +34,15 @@ from quorate.extensions.probabilistic.reachability_and_rewards import (
     reach_probability,
 )
 from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate
-from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.interrupt import stop_signal
 from quorate.language.model import Model
 from quorate.language.params import evaluate_constant
 from quorate.language.properties.base import Property
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.types import version_types
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 from quorate.search.replay import TraceReplayer
 from quorate.search.verdicts import collect_cuts
 
@@ -96,7 +96,7 @@ def how_likely(
     conditions = _ConditionEvaluator(build, selected)
     limits = Limits(max_states, None, max_time, default_memory_limit() if max_memory is None else max_memory)
     with (
-        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop,
+        stop_signal(interrupted) as stop,
         Exploration(build, (), SearchOptions(limits, stop, threads=threads)) as run,
     ):
         stopped = run.run()

@@ -17,6 +17,7 @@ from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, default_memory_limit, run_until_stopped
+from quorate.search.options import SearchOptions
 
 DeadlockKind: TypeAlias = Literal["no step", "lock cycle"]
 """A state in which no step is enabled, or in which transactions wait for each other's locks."""
@@ -58,8 +59,8 @@ def _search_deadlocks(verifier: Verifier, target: RepairTarget, max_states: int 
     kernel = ModelBuild(model, verifier.cache_dir).cached(kernel_for_build, properties)
     initial = enumerate_initial_states(model, kernel, Limits(), verifier.limit)
     limits = Limits(max_states=max_states, max_memory=default_memory_limit())
-    search = BreadthFirstSearch(kernel, initial.states, list(initial.dropped), limits, deadlock=True, keep_going=True)
-    search.interrupted = verifier.limit
+    options = SearchOptions(limits, verifier.limit, deadlock=True, keep_going=True, threads=1)
+    search = BreadthFirstSearch(kernel, initial.states, list(initial.dropped), options)
     with closing(search):
         stopped = run_until_stopped(search.run)
     # The only invariant in the kernel is the absence of lock cycles.

@@ -31,6 +31,7 @@ from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit, default_memory_limit, run_until_stopped
 from quorate.search.liveness.liveness import LivenessChecker
+from quorate.search.options import SearchOptions
 
 MAX_CANDIDATES = 1000
 """The upper bound of the switch variable. It is fixed so that all schemata pack their states identically."""
@@ -116,9 +117,8 @@ class MutantSchema:
         """Create a single-threaded search with candidate `number` active, by default limited to the free memory."""
         limits = replace(limits, max_memory=limits.max_memory or default_memory_limit())
         starts = [self.add_to_switch(state, number) for state in self.initial.states]
-        search = BreadthFirstSearch(self.kernel, starts, list(self.initial.dropped), limits, threads=1)
-        search.interrupted = self.interrupted
-        return search
+        options = SearchOptions(limits, self.interrupted, threads=1)
+        return BreadthFirstSearch(self.kernel, starts, list(self.initial.dropped), options)
 
     # -- replaying known counterexamples
 

@@ -35,7 +35,8 @@ from quorate.extensions.repair.reached_values import ReachedValues, find_reached
 from quorate.extensions.repair.results import Mend
 from quorate.extensions.repair.source_patches import UnpatchableError, locate_edits, patch_files
 from quorate.extensions.repair.terms_in_scope import user_variables
-from quorate.extensions.repair.verification import LargerSizes, TimeLimit, Verifier
+from quorate.extensions.repair.verification import LargerSizes, Verifier
+from quorate.host.deadline import Deadline
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.liveness.graph import TransitionGraph
@@ -195,7 +196,7 @@ class RepairSelector:
         return [replace(member, cost=cost[member]) for member in best], [sizes[member] for member in best]
 
     def _rank(
-        self, best: Sequence[VerifiedCandidate], sizes: Sequence[LargerSizes], limit: TimeLimit
+        self, best: Sequence[VerifiedCandidate], sizes: Sequence[LargerSizes], limit: Deadline
     ) -> list[tuple[float, int, Mend]]:
         """Return the final cost, the index and the patch of each candidate that can be compared before `limit`."""
         ranked: list[tuple[float, int, Mend]] = []

@@ -7,7 +7,6 @@ that pass are ranked by how much of the model's good behavior they preserve.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
@@ -46,12 +45,14 @@ from quorate.extensions.repair.ranking import (
 )
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend, MendResult
-from quorate.extensions.repair.verification import TimeLimit, Verifier
+from quorate.extensions.repair.verification import Verifier
 from quorate.host.cache import default_cache_dir
+from quorate.host.deadline import Deadline
 from quorate.language.model import Model, as_model_instance
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits, run_until_stopped
+from quorate.search.options import SearchOptions
 
 DEFAULT_REPAIR_SECONDS = 60.0
 INTERRUPTED_REASON = "the search was interrupted"
@@ -120,7 +121,7 @@ def mend(
             found: list[Mend] = []
             stopped = ""
             try:
-                for repairs in repair_transactions(target, cache, clock, lambda: clock.total.remaining, needed):
+                for repairs in repair_transactions(target, cache, Deadline(clock.total.seconds_left, clock), needed):
                     tried += 1
                     found += repairs
                     clock.has_candidates = bool(found)
@@ -138,7 +139,7 @@ class _SearchClock:
     """The stop condition of the search for candidates, which ends early enough to verify them within `total`."""
 
     def __init__(self, seconds: float, interrupted: Callable[[], bool]) -> None:
-        self.total, self.interrupted = TimeLimit(time.perf_counter() + seconds), interrupted
+        self.total, self.interrupted = Deadline(seconds), interrupted
         self.normal, self.extended = self.total.share(SEARCH_SHARE), self.total.share(EXTENDED_SEARCH_SHARE)
         self.has_candidates = False
 
@@ -168,10 +169,8 @@ def _verify_transaction_repairs(verifier: Verifier, repairs: list[Mend]) -> tupl
 def _search_good_states(base: MutantSchema, cache_dir: Path) -> BreadthFirstSearch:
     """Explore the states that are reachable without violating an invariant, up to `MAX_GOOD_STATES`."""
     kernel = build_kernel(restrict_to_good_steps(base.kernel.system), cache_dir)
-    search = BreadthFirstSearch(
-        kernel, base.initial.states, list(base.initial.dropped), Limits(max_states=MAX_GOOD_STATES), threads=1
-    )
-    search.interrupted = base.interrupted
+    options = SearchOptions(Limits(max_states=MAX_GOOD_STATES), base.interrupted, threads=1)
+    search = BreadthFirstSearch(kernel, base.initial.states, list(base.initial.dropped), options)
     run_until_stopped(search.run)
     return search
 

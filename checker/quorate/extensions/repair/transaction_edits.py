@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from pathlib import Path
 
 from quorate.data.errors import LoadError
@@ -17,6 +17,7 @@ from quorate.extensions.repair.transaction_candidates import (
     find_sql_methods,
     transaction_candidates,
 )
+from quorate.host.deadline import Deadline
 from quorate.language.model import derive_model
 from quorate.search.limits import Limits
 
@@ -24,8 +25,7 @@ from quorate.search.limits import Limits
 def repair_transactions(
     target: RepairTarget,
     cache_dir: Path | None,
-    interrupted: Callable[[], bool],
-    time_left: Callable[[], float],
+    deadline: Deadline,
     needed: Container[str],
 ) -> Iterator[tuple[Mend, ...]]:
     """Try the candidate repairs of the transactions in order. Yield `(repair,)` for each that is verified and
@@ -34,14 +34,14 @@ def repair_transactions(
     sources = {sql.method.name: sql.method for sql in methods}
     solved = set[str]()
     for repair in transaction_candidates(methods):
-        if time_left() <= 0:
+        if deadline.is_expired:
             return
         if repair.family in solved or (solved and repair.family == LAST_RESORT):
             continue
         try:
             variant = RepairTarget(derive_model(target.cls, repair.members), target.parameters, target.faults)
-            with MutantSchema(variant, [], cache_dir, interrupted) as schema:
-                result = schema.check(0, Limits(max_time=time_left()))
+            with MutantSchema(variant, [], cache_dir, deadline) as schema:
+                result = schema.check(0, Limits())
         except LoadError:
             # For example, the edit uses a row that was read in a transaction that has ended.
             continue

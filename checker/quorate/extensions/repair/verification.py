@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -17,6 +16,7 @@ from quorate.extensions.repair.patched_model import load_patched
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend, Rejection
 from quorate.extensions.repair.source_patches import UnpatchableError
+from quorate.host.deadline import Deadline
 from quorate.language.model import Model
 from quorate.language.params import increment_parameters
 from quorate.search.limits import Limits
@@ -25,24 +25,6 @@ MAX_LARGER_PARAMETERS = 3
 """The number of parameters that are raised, in addition to every `Bound`."""
 MAX_STATES_AT_BOUND, MAX_STATES_AT_PARAMETER = 300_000, 50_000
 """The state limits of a search at a larger `Bound`, and at a larger value of another parameter."""
-
-
-@dataclass(frozen=True)
-class TimeLimit:
-    """A point in time. Calling it returns True once it has passed, so it can interrupt any phase of a check."""
-
-    end: float
-
-    def __call__(self) -> bool:
-        return self.remaining <= 0
-
-    @property
-    def remaining(self) -> float:
-        return self.end - time.perf_counter()
-
-    def share(self, fraction: float) -> TimeLimit:
-        """Return the limit that allows this fraction of the remaining time."""
-        return TimeLimit(self.end - (1 - fraction) * max(0.0, self.remaining))
 
 
 @dataclass
@@ -57,7 +39,7 @@ class LargerSizes:
 class Verifier:
     """The last checks for the repairs of one model. `rejected` counts the discarded candidates by reason."""
 
-    def __init__(self, target: RepairTarget, model: Model, cache_dir: Path, limit: TimeLimit) -> None:
+    def __init__(self, target: RepairTarget, model: Model, cache_dir: Path, limit: Deadline) -> None:
         self.target, self.cache_dir, self.limit = target, cache_dir, limit
         self.rejected = Counter[Rejection]()
         self._results: dict[tuple[RepairTarget, str, tuple[Edit, ...]], CandidateResult] = {}
@@ -90,7 +72,7 @@ class Verifier:
         return holds
 
     def check_larger(
-        self, changes: Sequence[tuple[Edit, ...]], limit: TimeLimit, *, only_bounds: bool = False
+        self, changes: Sequence[tuple[Edit, ...]], limit: Deadline, *, only_bounds: bool = False
     ) -> list[LargerSizes]:
         """Check each change with one parameter at a time raised by one, the bounds first."""
         others = [] if only_bounds else [name for name in self.larger if name not in self.bounds]
@@ -115,7 +97,7 @@ class Verifier:
         return f"{name}={self.larger[name]}"
 
     def _check_at(
-        self, name: str, changes: Sequence[tuple[Edit, ...]], limit: TimeLimit
+        self, name: str, changes: Sequence[tuple[Edit, ...]], limit: Deadline
     ) -> Iterable[tuple[int, CandidateResult]]:
         """Return the index and the result of each change that could be checked in time with `name` raised."""
         new = [edits for edits in changes if (self.target, name, edits) not in self._results]

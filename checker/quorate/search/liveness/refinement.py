@@ -27,6 +27,7 @@ from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGr
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates, StateMapper
 from quorate.search.liveness.refinement_codegen import RefinementKernel
+from quorate.search.options import SearchOptions
 
 ONE_STEP_DEPTH = 2
 """The depth limit at which a search expands only its initial states."""
@@ -35,8 +36,8 @@ ONE_STEP_DEPTH = 2
 class _SeededSearch(BreadthFirstSearch):
     """A search whose initial states are given as an array of packed states."""
 
-    def __init__(self, kernel: Kernel, seeds: PackedStates, constraints: int, limits: Limits) -> None:
-        super().__init__(kernel, [], [0] * constraints, limits)
+    def __init__(self, kernel: Kernel, seeds: PackedStates, constraints: int, options: SearchOptions) -> None:
+        super().__init__(kernel, [], [0] * constraints, options)
         self.seeds = seeds
 
     def insert_initial_states(self) -> None:
@@ -67,8 +68,8 @@ class RefinementChecker:
         self.bad_initial_state = next((n for n, row in enumerate(starts.tolist()) if tuple(row) not in allowed), None)
         """The first initial state that does not map to an initial state of the abstract model, or None."""
         limits = Limits(None, ONE_STEP_DEPTH, limits.max_time, limits.max_memory)
-        self.search = _SeededSearch(kernel, mapped, len(self.abstract._meta.constraints()), limits)
-        self.search.interrupted = graph.search.interrupted
+        options = SearchOptions(limits, graph.search.interrupted, threads=1)
+        self.search = _SeededSearch(kernel, mapped, len(self.abstract._meta.constraints()), options)
         try:
             self.search.run()
         except StopAtLimit as reached:

@@ -38,6 +38,8 @@ if TYPE_CHECKING:
 
 MAX_STATES_TO_ENLARGE = 200_000
 """Above this many states, a larger instance may be slow to check and is not suggested."""
+MAX_EXAMPLE_CHOICES = 200
+"""The argument lists that are tried for each action, to find an example of a step."""
 LONG_SEARCH_SECONDS = 10.0
 """After a search of this length, `--reduce` is suggested even if the search finished."""
 DEAD_CELL_SECONDS = 3.0
@@ -61,7 +63,8 @@ def suggest_next_steps(
             if options.along is not None:
                 return [SuggestedCommand("simulate along", simulate)]
             options = replace(options, reduce=False)
-            constrained = shell_command("check", replace(options, along=f"{_example_first_step(model)}, ..."), params)
+            example = _example_first_step(model, has_states=result.states.distinct > 0)
+            constrained = shell_command("check", replace(options, along=f"{example}, ..."), params)
             steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
             if cause == "memory" and not any(prop.is_temporal for prop in selected_properties(model, options.only)):
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
@@ -120,10 +123,19 @@ def _suggest_disk_search(
     )
 
 
-def _example_first_step(model: Model) -> str:
+def _example_first_step(model: Model, *, has_states: bool) -> str:
     """Format a step that is enabled in the first initial state, in the syntax of `--along`."""
-    states = (init.state for init in model._interpreter.initial_transitions() if init.state is not None)
-    step = next((step for state in islice(states, 1) for step in model._interpreter.successors(state)), None)
+    interpreter = model._interpreter
+    initial = islice(interpreter.initial_transitions(), MAX_EXAMPLE_CHOICES if has_states else 0)
+    states = (init.state for init in initial if init.state is not None)
+    attempts = (
+        interpreter.run_action(action, *choice)
+        for state in islice(states, 1)
+        for action in model._meta.actions
+        if action.kind != "init"
+        for choice in islice(interpreter.choices(action, state), MAX_EXAMPLE_CHOICES)
+    )
+    step = next((step for step in attempts if step is not None and step.state is not None), None)
     if step is None:
         return next(action.name for action in model._meta.actions if action.kind != "init")
     arguments = ", ".join(show_value(value) for value in step.arguments.values())

@@ -19,6 +19,7 @@ from quorate.language.interpreter import Interpreter
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 
 class Clock(Model):
@@ -58,7 +59,7 @@ def search():
     model = Clock()
     kernel = build_kernel(compile_model(model), None)
     first = enumerate_initial_states(model, kernel, Limits(), lambda: False)
-    found = BreadthFirstSearch(kernel, first.states, first.dropped, Limits(), keep_going=True)
+    found = BreadthFirstSearch(kernel, first.states, first.dropped, SearchOptions(Limits(), keep_going=True, threads=1))
     found.run()
     yield found
     found.close()

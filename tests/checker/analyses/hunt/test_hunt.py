@@ -7,8 +7,10 @@ from quorate.analyses.hunt.hunt import hunt
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import plan_hunt
 from quorate.compiler.build import ModelBuild
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.host.deadline import Deadline
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 
 
 class Rounds(Model):
@@ -45,14 +47,14 @@ def test_the_plan_raises_each_parameter_and_repeats_no_search():
 
 
 def test_a_violation_one_step_beyond_the_searched_bounds_is_found():
-    result = hunt(ModelBuild(Rounds), FREE, [{"max_round": 2}], seconds=600, interrupted=never)
+    result = hunt(ModelBuild(Rounds), FREE, [{"max_round": 2}], deadline=Deadline(600, never))
     assert result.violation.parameters["max_round"] == 3
     assert result.violation.trace.property == "stay_close"
 
 
 @pytest.mark.slow
 def test_a_hunt_that_finds_nothing_ends_when_its_searches_do():
-    result = hunt(ModelBuild(Rounds), ["crashes"], [{}], seconds=600, interrupted=never)
+    result = hunt(ModelBuild(Rounds), ["crashes"], [{}], deadline=Deadline(600, never))
     assert result.violation is None
     assert result.instances == 1
 
@@ -144,6 +146,6 @@ class Recorded(Rounds):
 def test_the_goals_may_be_lemmas_with_or_without_history(goals):
     """Regression: a lemma among a proof's goals ended the run with "has no property"."""
     result = hunt(
-        ModelBuild(Recorded), ["max_round"], [{"max_round": 2}], properties=goals, seconds=600, interrupted=never
+        ModelBuild(Recorded), ["max_round"], [{"max_round": 2}], properties=goals, deadline=Deadline(600, never)
     )
     assert result.violation.trace.property == goals[0]

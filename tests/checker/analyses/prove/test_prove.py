@@ -30,6 +30,7 @@ from quorate.analyses.prove.workers import SolverProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError, ParameterError
 from quorate.host.cache import CacheEntry
+from quorate.host.deadline import Deadline
 from quorate.smt.encoding import ModelEncoding
 
 
@@ -438,9 +439,9 @@ def test_invariant_true_only_for_large_sizes_is_not_proved():
 def test_parameterized_proof_is_cross_checked_at_smallest_size(tmp_path):
     build = ModelBuild(Pages(), tmp_path)
     with StateSpaceCache(Pages.model_properties(), lambda: False) as spaces:
-        cross_check_proof(build, ["size"], ["some_room"], spaces, None)
+        cross_check_proof(build, ["size"], ["some_room"], spaces, Deadline())
         with pytest.raises(InternalError, match="size=1"):
-            cross_check_proof(build, ["size"], ["starts_at_three"], spaces, None)
+            cross_check_proof(build, ["size"], ["starts_at_three"], spaces, Deadline())
 
 
 def test_proof_succeeds_when_model_is_too_wide_to_search():

@@ -22,6 +22,7 @@ from quorate.language.loading.finder import find_model, find_variants, load_inst
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 from quorate.search.symmetry.reduction import SymmetryFinder
 from quorate_models.paxos import Paxos
 
@@ -117,7 +118,11 @@ def search(model, system, *, keep_going=True, symmetry=False):
     initial = enumerate_initial_states(model, kernel, limits, lambda: False)
     finder = SymmetryFinder(system, default_cache_dir()) if symmetry else None
     bfs = BreadthFirstSearch(
-        kernel, initial.states, initial.dropped, limits, keep_going=keep_going, symmetry_finder=finder
+        kernel,
+        initial.states,
+        initial.dropped,
+        SearchOptions(limits, keep_going=keep_going, threads=1),
+        symmetry_finder=finder,
     )
     try:
         bfs.run()

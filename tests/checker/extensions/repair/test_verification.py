@@ -1,6 +1,5 @@
 """Repairs that make the properties hold but must not be proposed."""
 
-import time
 from dataclasses import replace
 
 import pytest
@@ -12,7 +11,8 @@ from quorate.extensions.repair.repair import mend
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend
 from quorate.extensions.repair.source_patches import patch_files
-from quorate.extensions.repair.verification import TimeLimit, Verifier
+from quorate.extensions.repair.verification import Verifier
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
 ROOM = """\
@@ -129,7 +129,7 @@ def load(tmp_path):
 
 
 def verifier_for(target, seconds=600):
-    return Verifier(target, target.cls(), None, TimeLimit(time.perf_counter() + seconds))
+    return Verifier(target, target.cls(), None, Deadline(seconds))
 
 
 @pytest.mark.slow
@@ -155,7 +155,7 @@ def test_a_guard_that_moves_the_bug_past_a_bound_is_detected(load):
     hidden, sound = verifier.check_larger(changes, verifier.limit)
     assert (hidden.hides_behind_bound, hidden.fails) == (True, ["ticks=3"])
     assert (sound.hides_behind_bound, sound.fails, sound.unchecked) == (False, [], [])
-    assert verifier_for(target).check_larger(changes, TimeLimit(0))[0].unchecked == ["ticks=3"]
+    assert verifier_for(target).check_larger(changes, Deadline(0))[0].unchecked == ["ticks=3"]
 
 
 @pytest.mark.parametrize(

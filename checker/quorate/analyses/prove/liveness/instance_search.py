@@ -17,8 +17,9 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous, Violated
 from quorate.host.deadline import Deadline
 from quorate.language.properties.base import Property
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 from quorate.search.verdicts import is_network_full
 
 MAX_INCREASE = 6

@@ -6,7 +6,6 @@ import dataclasses
 import math
 import time
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass
 
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
@@ -23,7 +22,7 @@ from quorate.data.reasons.unproved import Mistranslated
 from quorate.data.validation import Mistranslation
 from quorate.data.verdict import Violated
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import DeferredInterrupt
+from quorate.host.interrupt import stop_signal
 from quorate.language.history.effects import reads_history
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.properties.base import Property
@@ -76,7 +75,7 @@ def prove_with_liveness(
     """Prove the invariants with `prove_safety`, which takes the remaining arguments of `prove`, and then the claims."""
     started = time.perf_counter()
     model = request.build.model
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped:
+    with stop_signal(interrupted) as stopped:
         budget = WorkBudget(request.seconds, Deadline(options.max_time, stopped))
 
         def prove_invariants(mistranslation: Mistranslation | None) -> ProofResult:

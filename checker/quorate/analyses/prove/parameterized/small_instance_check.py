@@ -11,11 +11,13 @@ from contextlib import suppress
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
+from quorate.host.deadline import Deadline
 from quorate.language.history.effects import reads_history
 from quorate.language.model import Model
-from quorate.search.exploration import Exploration, SearchOptions
+from quorate.search.exploration import Exploration
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 
 MAX_INCREASE = 3
 """The maximum total by which the searched parameter values exceed their minimums."""
@@ -44,20 +46,18 @@ def find_small_violation(
     bounds: Sequence[str],
     names: Collection[str],
     spaces: StateSpaceCache,
-    deadline: float | None,
+    deadline: Deadline,
     *,
     is_suspect: bool = False,
 ) -> tuple[ModelBuild, str] | None:
     """Return the smallest instance that violates one of the properties `names`, and that property's name. Return None
     if none is found within `MAX_CPU_SECONDS`. Set `is_suspect` after a failed proof to try larger sizes."""
-    wall_deadline, cpu_deadline = (
-        min(time.perf_counter() + WALL_TIME_FACTOR * MAX_CPU_SECONDS, deadline or math.inf),
-        time.process_time() + MAX_CPU_SECONDS,
-    )
+    deadline = deadline.within(WALL_TIME_FACTOR * MAX_CPU_SECONDS)
+    cpu_limit = Deadline(MAX_CPU_SECONDS, deadline, time.process_time)
     max_increase = MAX_SUSPECT_INCREASE if is_suspect and len(bounds) == 1 else MAX_INCREASE
     for number, instance in enumerate(itertools.islice(small_instances(build, bounds, max_increase), MAX_INSTANCES)):
-        remaining = wall_deadline - time.perf_counter()
-        if remaining <= 0 or time.process_time() > cpu_deadline or spaces.interrupted():
+        remaining = deadline.seconds_left
+        if cpu_limit.is_over():
             return None
         if _passes_interpreted_search(instance.model, names, spaces.interrupted):
             continue
@@ -89,7 +89,7 @@ def _passes_interpreted_search(model: Model, names: Collection[str], interrupted
 
 
 def find_contradicting_instance(
-    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: float | None
+    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: Deadline
 ) -> tuple[ModelBuild, str] | None:
     """Return an instance that violates one of the properties, and that property's name, or None."""
     if not reads_history(type(build.model), [function for prop in spaces.properties for function in prop.functions]):
@@ -98,8 +98,8 @@ def find_contradicting_instance(
     if (small := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
         return small
     # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
-    remaining = None if deadline is None else deadline - time.perf_counter()
-    if spaces.interrupted() or (remaining is not None and remaining <= 0):
+    remaining = None if deadline.expires_at is None else deadline.seconds_left
+    if deadline.is_over():
         return None
     if _passes_interpreted_search(build.model, proved, spaces.interrupted):
         return None
@@ -115,7 +115,7 @@ def find_contradicting_instance(
 
 
 def cross_check_proof(
-    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: float | None
+    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: Deadline
 ) -> None:
     """Raise InternalError if a search violates a property that was `proved` for all values of `bounds`."""
     violation = find_contradicting_instance(build, bounds, proved, spaces, deadline)
