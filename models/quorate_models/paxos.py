@@ -37,8 +37,8 @@ class Paxos(Model):
     Proposers have no state: each is identified with one ballot. A value is chosen once a quorum of acceptors has
     accepted it in the same ballot. Learners are not modeled (see `paxos-roles`).
 
-    `acceptors=5` has 701,505 states and takes seconds. `acceptors=4, ballots=3` has 2,135,473, and `ballots=4` has
-    8,220,065 and takes a few seconds more. `values=1, ballots=5` has 115,856,201 and takes a minute.
+    `acceptors=5` has 701,505 states, `acceptors=4, ballots=3` has 2,135,473, `ballots=4` has 8,220,065, and
+    `values=1, ballots=5` has 115,856,201.
     """
 
     idea = "Paxos"

@@ -45,9 +45,9 @@ class Raft(TermHistory):
     in the same step as its call or is lost: a delayed one would carry only what the leader could have learned earlier,
     or a stale term. With in_flight=0 a call is one step, which suffices for election and commitment bugs.
 
-    The default has 1.8 M states. Larger bounds take longer: max_log=2 with in_flight=1 has 4.2 M (10 s); max_log=2 with
-    max_term=4, in_flight=0 and crashes=0 has 5.4 M (12 s); servers=4 with in_flight=1 and crashes=0 has 1.9 M (5 s);
-    max_log=2 with in_flight=2 and crashes=0 has more than 20 M (minutes).
+    The default has 1.8 M states. Larger bounds have more: max_log=2 with in_flight=1 has 4.2 M; max_log=2 with
+    max_term=4, in_flight=0 and crashes=0 has 5.4 M; servers=4 with in_flight=1 and crashes=0 has 1.9 M;
+    max_log=2 with in_flight=2 and crashes=0 has more than 20 M.
     """
 
     idea = "Raft"

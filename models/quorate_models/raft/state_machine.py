@@ -15,7 +15,7 @@ class StateMachines(Replication):
     """
 
     machine = Map(Replication.Server, Seq(Replication.Entry, Replication.max_log), init=())
-    # History variable: the writes acknowledged to clients, in order
+    # The writes acknowledged to clients, in order
     acknowledged = Seq(Replication.Entry, Replication.max_log, init=())
 
     @action(i=Replication.Server)
