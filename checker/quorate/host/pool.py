@@ -7,11 +7,16 @@ import sys
 from collections import deque
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, suppress
-from multiprocessing.connection import Connection, wait
+from multiprocessing.connection import Connection
 from typing import Any, TypeVar
 
-from quorate.data.errors import QuorateError
-from quorate.host.processes import is_readable, start_child, stop_child
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    is_readable,
+    wait_for_any,
+)
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")
@@ -36,58 +41,51 @@ def run_jobs(
     yielded with None. A worker that dies is replaced. Re-raise errors from `work` as `start_child` describes.
     """
     waiting = deque(jobs)
-    running: dict[Connection, Job] = {}
+    running: dict[SupervisedChild, Job] = {}
     # The signal to stop a job also ends its worker.
-    signaled: set[Connection] = set()
+    signaled: set[SupervisedChild] = set()
     is_stopping = False
     with ExitStack() as stack:
         idle = [_start_worker(work, stack) for _ in range(min(workers, len(jobs)))]
         while waiting or running:
             is_stopping = is_stopping or interrupted()
-            for pipe, job in running.items():
-                if pipe not in signaled and (is_stopping or is_cancelled(job)):
-                    signaled.add(pipe)
-                    _send(pipe, None)
+            for worker, job in running.items():
+                if worker not in signaled and (is_stopping or is_cancelled(job)):
+                    signaled.add(worker)
+                    worker.send(None)
             while waiting and (is_stopping or len(running) < workers):
                 if is_stopping or is_cancelled(waiting[0]):
                     yield waiting.popleft(), None
                     continue
-                pipe = idle.pop() if idle else _start_worker(work, stack)
-                running[pipe] = waiting.popleft()
-                _send(pipe, running[pipe])
-            ready = wait(list(running), POLL_SECONDS) if running else []
-            for pipe in [pipe for pipe in running if pipe in ready]:
-                is_result, value = _receive(pipe)
+                worker = idle.pop() if idle else _start_worker(work, stack)
+                running[worker] = waiting.popleft()
+                worker.send(running[worker])
+            wait_for_any(running, POLL_SECONDS)
+            for worker in list(running):
+                try:
+                    message = worker.receive()
+                except ChildExitedError:
+                    message = (True, WorkerDied())
+                if message is NO_MESSAGE:
+                    continue
+                is_result, value = message
                 if is_result:
-                    if not isinstance(value, WorkerDied) and pipe not in signaled:
-                        idle.append(pipe)
-                    yield running.pop(pipe), value
+                    if not isinstance(value, WorkerDied) and worker not in signaled:
+                        idle.append(worker)
+                    yield running.pop(worker), value
                 else:
-                    on_progress(running[pipe], value)
+                    on_progress(running[worker], value)
 
 
-def _start_worker(work: Callable[..., Any], stack: ExitStack) -> Connection:
+def _start_worker(work: Callable[..., Any], stack: ExitStack) -> SupervisedChild:
     # A forked worker would inherit the redirected output and the locks of a live progress display.
-    process, pipe = start_child(_worker_loop, work, gc.get_threshold(), may_fork=False)
-    stack.callback(stop_child, process, pipe)
-    return pipe
+    return stack.enter_context(SupervisedChild(_worker_loop, work, gc.get_threshold(), may_fork=False))
 
 
-def _send(pipe: Connection, message: Any) -> None:
-    # A dead worker is detected when its pipe is read.
+def _send_progress(pipe: Connection, progress: object) -> None:
+    # A closed pipe also interrupts the job, which then ends by itself.
     with suppress(OSError):
-        pipe.send(message)
-
-
-def _receive(pipe: Connection) -> tuple[bool, Any]:
-    try:
-        message = pipe.recv()
-    except (EOFError, OSError):
-        return True, WorkerDied()
-    if isinstance(message, QuorateError):
-        raise message
-    is_result, value = message
-    return is_result, value
+        pipe.send((False, progress))
 
 
 def _worker_loop(work: Callable[..., Any], gc_threshold: tuple[int, int, int], pipe: Connection) -> None:
@@ -95,7 +93,7 @@ def _worker_loop(work: Callable[..., Any], gc_threshold: tuple[int, int, int], p
     # A spawned process does not inherit this setting, and the default collects far too often for the compiler.
     gc.set_threshold(*gc_threshold)
     while (job := pipe.recv()) is not None:
-        result = work(job, lambda: is_readable(pipe), lambda progress: _send(pipe, (False, progress)))
+        result = work(job, lambda: is_readable(pipe), lambda progress: _send_progress(pipe, progress))
         # Flush now, because the worker is killed when the pool closes.
         if sys.stdout is not None:
             sys.stdout.flush()

@@ -116,20 +116,6 @@ def _allow_children(process: Any) -> Iterator[None]:
             process._config["daemon"] = is_daemon
 
 
-def stop_child(process: ChildProcess, pipe: Connection) -> None:
-    """Kill a child, wait for it, and close its pipe."""
-    process.kill()
-    process.join()
-    pipe.close()
-
-
-def is_readable(pipe: Connection, seconds: float = 0.0) -> bool:
-    """Return whether `recv` would not block, waiting up to `seconds`. Unlike `poll` on Windows, never raise at EOF."""
-    from multiprocessing.connection import wait
-
-    return bool(wait([pipe], seconds))
-
-
 def cpu_time(pid: int) -> float | None:
     """Return the CPU seconds that a process has used, or None if they are unavailable."""
     import psutil

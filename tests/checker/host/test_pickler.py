@@ -12,8 +12,10 @@ import pytest
 
 from quorate import Int, Model, Var, action, invariant, require
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import UsageError
-from quorate.host.processes import start_child, stop_child
+from quorate.data.errors import QuorateError, UsageError
+from quorate.host.supervision import (
+    SupervisedChild,
+)
 from quorate.language.faults.injection import with_faults
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.git_revisions import open_model
@@ -41,11 +43,11 @@ class Counter(Model):
 
 
 def in_child(function, *arguments):
-    process, pipe = start_child(lambda pipe: pipe.send(function(*arguments)), may_fork=False)
-    try:
-        return pipe.recv()
-    finally:
-        stop_child(process, pipe)
+    with SupervisedChild(lambda pipe: pipe.send(function(*arguments)), may_fork=False) as child:
+        try:
+            return child.receive(600)
+        except QuorateError as error:
+            return error
 
 
 def behaviour(model):

@@ -10,7 +10,10 @@ from pathlib import Path
 import pytest
 
 from quorate.host.pool import WorkerDied, run_jobs
-from quorate.host.processes import ProcessTree, start_child, stop_child
+from quorate.host.processes import ProcessTree
+from quorate.host.supervision import (
+    SupervisedChild,
+)
 
 ROOT = Path(__file__).parents[3]
 STARTING = {"Process", "ProcessPoolExecutor", "Pool", "fork", "forkpty"}
@@ -63,11 +66,10 @@ def test_children_exit_when_their_parent_is_killed(tasks, may_fork):
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Ctrl-C is no signal there")
 def test_a_spawned_process_ignores_ctrl_c_while_it_starts():
-    process, pipe = start_child(lambda pipe: pipe.send(pipe.recv()), may_fork=False)
-    os.kill(process.pid, signal.SIGINT)
-    pipe.send("echo")
-    assert pipe.recv() == "echo"
-    stop_child(process, pipe)
+    with SupervisedChild(lambda pipe: pipe.send(pipe.recv()), may_fork=False) as child:
+        os.kill(child.pid, signal.SIGINT)
+        child.send("echo")
+        assert child.receive(600) == "echo"
 
 
 def test_a_process_tree_includes_descendants_outside_the_process_group():

@@ -8,7 +8,6 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
-from multiprocessing.connection import Connection, wait
 from pathlib import Path
 from typing import Any
 
@@ -17,8 +16,13 @@ from quorate.analyses.mutation.mutant_task import MutantFinding, MutantStatus, M
 from quorate.analyses.mutation.mutants import Mutant, generate_mutants
 from quorate.analyses.mutation.original import OriginalRun, run_originals
 from quorate.analyses.suite.checks import SearchCheck
-from quorate.data.errors import InternalError, NothingCheckedError, QuorateError
-from quorate.host.processes import ChildProcess, start_child, stop_child
+from quorate.data.errors import InternalError, NothingCheckedError
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    wait_for_any,
+)
 from quorate.language.loading.finder import find_model
 from quorate.language.source.edits import TextEdit
 
@@ -135,7 +139,8 @@ class _MutantRunner:
 
     def run(self, mutants: Sequence[Mutant], workers: int) -> Iterator[MutantResult]:
         """Yield the result of each mutant in order of completion."""
-        pending, running = list(reversed(mutants)), dict[Connection, tuple[ChildProcess, Mutant, float]]()
+        pending = list(reversed(mutants))
+        running: dict[SupervisedChild, tuple[Mutant, float]] = {}
         # The parent owns the directory, because a child is killed as soon as it reports and cannot clean up.
         scratch = tempfile.TemporaryDirectory(prefix="quorate-")
         try:
@@ -145,33 +150,32 @@ class _MutantRunner:
                 while pending and len(running) < max(1, workers):
                     mutant = pending.pop()
                     task = MutantTask(mutant, self.plan[mutant], frozenset(self.unviolated))
-                    process, connection = start_child(task.run, Path(scratch.name) / f"{len(pending)}")
-                    running[connection] = (process, mutant, time.perf_counter())
-                ready = wait(list(running), timeout=0.2)
-                for pipe, (process, mutant, started) in list(running.items()):
-                    seconds = time.perf_counter() - started
-                    if pipe in ready:
-                        yield self._receive_result(mutant, pipe, seconds)
-                    elif seconds > sum(run.limits["max_time"] + GRACE_SECONDS for run in self.plan[mutant]):
-                        yield MutantResult(mutant, "unknown", "the time limit was reached", seconds)
-                    else:
-                        continue
-                    stop_child(process, pipe)
-                    del running[pipe]
+                    child = SupervisedChild(task.run, Path(scratch.name) / f"{len(pending)}")
+                    running[child] = (mutant, time.perf_counter())
+                wait_for_any(running, 0.2)
+                for child, (mutant, started) in list(running.items()):
+                    result = self._receive_result(mutant, child, time.perf_counter() - started)
+                    if result is not None:
+                        yield result
+                        child.stop()
+                        del running[child]
         finally:
-            for pipe, (process, _, _) in running.items():
-                stop_child(process, pipe)
+            for child in running:
+                child.stop()
             scratch.cleanup()
 
-    def _receive_result(self, mutant: Mutant, pipe: Connection, seconds: float) -> MutantResult:
+    def _receive_result(self, mutant: Mutant, child: SupervisedChild, seconds: float) -> MutantResult | None:
+        """Return the result of a child that has run for `seconds`, or None if it may continue."""
         try:
-            reply = pipe.recv()
-        except (EOFError, OSError):
+            reply = child.receive()
+        except ChildExitedError:
             reply = MutantFinding("unknown", "the worker process died")
-        if isinstance(reply, InternalError):
-            reply = MutantFinding("unknown", reply.message)
-        if isinstance(reply, QuorateError):
-            raise reply
+        except InternalError as error:
+            reply = MutantFinding("unknown", error.message)
+        if reply is NO_MESSAGE:
+            if seconds <= sum(run.limits["max_time"] + GRACE_SECONDS for run in self.plan[mutant]):
+                return None
+            reply = MutantFinding("unknown", "the time limit was reached")
         self.unviolated.difference_update(reply.violated)
         return MutantResult(
             mutant, reply.status, reply.reason, seconds, reply.violated, reply.failed_action, reply.check

@@ -19,7 +19,13 @@ from quorate.data.reasons.unproved import (
 )
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Induction, Proof, Proved, Violated
-from quorate.host.processes import ChildProcess, is_readable, lower_priority, start_child
+from quorate.host.processes import lower_priority
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    report_ready,
+)
 from quorate.language.loading.property_selection import non_temporal_properties, usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -45,8 +51,7 @@ class BackgroundProver:
         self.build = build
         self.goals = [prop for prop in non_temporal_properties(properties) if prop.kind != "reachable"]
         self.started = time.perf_counter() if started is None else started
-        self._process: ChildProcess | None = None
-        self._pipe: Connection | None = None
+        self._process: SupervisedChild | None = None
         self._crashed = False
         self._cache = ProofCache(build, properties)
         self._cached = self._cache.read()
@@ -55,7 +60,7 @@ class BackgroundProver:
     def start(self) -> None:
         """Launch the process if it is not running and goals remain. This may fork, so no other thread may be active."""
         if self._process is None and self._unsettled and self._cached.refused is None:
-            self._process, self._pipe = start_child(_prover_main, self.build, self.goals, self._unsettled)
+            self._process = SupervisedChild(_prover_main, self.build, self.goals, self._unsettled)
 
     def wait_for_proofs(self, seconds: float) -> Mapping[str, Proof]:
         """Wait at most `seconds` for the proofs and return them by property name.
@@ -83,22 +88,20 @@ class BackgroundProver:
 
     def _receive_proofs(self, timeout: float) -> None:
         """Record the results that the child process sends within `timeout` seconds."""
-        assert self._pipe is not None
+        assert self._process is not None
         cached, pending = self._cached, set(self._unsettled)
         wait = timeout if timeout > cached.waited else 0.0
         if wait:
-            is_readable(self._pipe, STARTUP_SECONDS)
+            self._process.wait_for_startup(STARTUP_SECONDS)
         deadline = time.perf_counter() + wait
-        while is_readable(self._pipe, max(0.0, deadline - time.perf_counter())):
+        while True:
             try:
-                message = self._pipe.recv()
-            except (EOFError, OSError):
+                message = self._process.receive(max(0.0, deadline - time.perf_counter()))
+            except ChildExitedError:
                 self._crashed = bool(pending)
                 break
-            if isinstance(message, QuorateError):
-                raise message
-            if message is None:
-                continue
+            if message is NO_MESSAGE:
+                break
             if isinstance(message, str):
                 cached.refused = message
                 break
@@ -112,12 +115,8 @@ class BackgroundProver:
 
     def close(self) -> None:
         if self._process is not None:
-            self._process.kill()
-            self._process.join()
+            self._process.stop()
             self._process = None
-        if self._pipe is not None:
-            self._pipe.close()
-            self._pipe = None
 
 
 def _prover_main(build: ModelBuild, goals: Sequence[Property], names: Sequence[str], pipe: Connection) -> None:
@@ -125,9 +124,9 @@ def _prover_main(build: ModelBuild, goals: Sequence[Property], names: Sequence[s
     # Leave the CPU to the search.
     lower_priority()
     try:
-        # None signals that the model is compiled. A forked process inherits the compiled model.
+        # Compilation is part of the start-up. A forked process inherits the compiled model.
         build.system(goals)
-        pipe.send(None)
+        report_ready(pipe)
         for named_proof in _prove_each(build, goals, names):
             pipe.send(named_proof)
     except InternalError:

@@ -19,7 +19,7 @@ from quorate.analyses.prove.induction import Prover
 from quorate.analyses.prove.queries import unknown_reason
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError, UsageError
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, UsageError
 from quorate.data.reasons.inconclusive import (
     InconclusiveReason,
     Interrupted,
@@ -32,7 +32,11 @@ from quorate.data.results import CheckResult, PropertyResult, PropertyResults, S
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
 from quorate.host.interrupt import stop_signal
-from quorate.host.processes import is_readable, start_child, stop_child
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+)
 from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
@@ -70,11 +74,9 @@ def bounded_check(
     started, model = time.perf_counter(), as_model_instance(model)
     selected = select_properties(model, properties, temporal=False)
     with stop_signal(interrupted) as stopped:
-        process, pipe = start_child(_bmc_main, model, selected, max_depth, max_time)
-        try:
-            progress, encoded_at = _await_results(pipe, started, max_time, stopped, on_progress or (lambda depth: None))
-        finally:
-            stop_child(process, pipe)
+        child = SupervisedChild(_bmc_main, model, selected, max_depth, max_time)
+        with child:
+            progress, encoded_at = _await_results(child, started, max_time, stopped, on_progress or (lambda _: None))
     ended = time.perf_counter()
     results = tuple(progress.results(selected, max_depth))
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
@@ -133,7 +135,7 @@ def _bmc_main(model: Model, goals: Sequence[Property], max_depth: int, seconds: 
 
 
 def _await_results(
-    pipe: Connection,
+    child: SupervisedChild,
     started: float,
     seconds: float | None,
     interrupted: Callable[[], bool],
@@ -142,14 +144,12 @@ def _await_results(
     """Receive results until the child process ends or must stop. Return them and the time when encoding finished."""
     progress, encoded_at = _BmcProgress(), None
     while not progress.finished:
-        if is_readable(pipe, POLL_SECONDS):
-            try:
-                message = pipe.recv()
-            except (EOFError, OSError):
-                progress.stop_reason = SolverDied()
-                break
-            if isinstance(message, QuorateError):
-                raise message
+        try:
+            message = child.receive(POLL_SECONDS)
+        except ChildExitedError:
+            progress.stop_reason = SolverDied()
+            break
+        if message is not NO_MESSAGE:
             if message.depth > progress.depth:
                 on_progress(message.depth)
             progress, encoded_at = message, encoded_at or time.perf_counter()

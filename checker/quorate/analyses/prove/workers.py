@@ -2,49 +2,45 @@
 
 from __future__ import annotations
 
-import math
 import sys
-import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, nullcontext, suppress
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
-from multiprocessing.connection import Connection, wait
+from multiprocessing.connection import Connection
 from pathlib import Path
 
 from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
-from quorate.data.errors import QuorateError
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
-from quorate.host.processes import ChildProcess, start_child, stop_child
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    receive_requests,
+    report_ready,
+    wait_for_any,
+)
 from quorate.smt.query_files import query_folder, saving_queries
 
 # The time that a solver may overrun its timeout before its process is killed.
 GRACE_SECONDS = 5.0
 POLL_SECONDS = 0.1
-READY = "ready"
-"""The message that a worker sends once it has encoded the model, which starts the clock for its first query."""
 
 
 @dataclass
 class _SolverWorker:
-    process: ChildProcess
-    pipe: Connection
+    child: SupervisedChild
     query: Query | None = None
-    deadline: float = math.inf
-    ready: bool = False
-
-    def start_clock(self) -> None:
-        assert self.query is not None
-        self.deadline = time.perf_counter() + self.query.seconds + GRACE_SECONDS
 
 
 def _worker_main(make_solver: Callable[[], QuerySolver], folder: Path | None, pipe: Connection) -> None:
     """Run in a worker process: answer queries until the parent closes the pipe, and save them in `folder`."""
-    with saving_queries(folder), suppress(EOFError):
+    with saving_queries(folder):
         solver = make_solver()
-        pipe.send(READY)
-        while True:
-            pipe.send(solver.answer(pipe.recv()))
+        # Encoding the model does not count toward the first query's time.
+        report_ready(pipe)
+        for query in receive_requests(pipe):
+            pipe.send(solver.answer(query))
 
 
 class SolverProcessPool:
@@ -62,7 +58,7 @@ class SolverProcessPool:
 
     def __exit__(self, *_: object) -> None:
         for worker in self._workers:
-            stop_child(worker.process, worker.pipe)
+            worker.child.stop()
         self._workers = []
 
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
@@ -75,12 +71,9 @@ class SolverProcessPool:
                 yield from ((query, QueryAnswer("unknown", 0.0, why=NoTimeLeft())) for query in pending)
                 return
             self._assign_queries(pending)
-            ready = wait([worker.pipe for worker in self._busy_workers()], POLL_SECONDS)
+            wait_for_any([worker.child for worker in self._busy_workers()], POLL_SECONDS)
             for worker in self._busy_workers():
-                if worker.pipe in ready:
-                    yield from self._receive(worker)
-                elif time.perf_counter() > worker.deadline:
-                    yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
+                yield from self._receive(worker)
 
     def _busy_workers(self) -> list[_SolverWorker]:
         return [worker for worker in self._workers if worker.query is not None]
@@ -93,41 +86,35 @@ class SolverProcessPool:
             if worker is None:
                 return
             worker.query = pending.pop()
-            if worker.ready:
-                worker.start_clock()
-            # A worker that has already exited may have left its error in the pipe.
-            with suppress(OSError):
-                worker.pipe.send(worker.query)
+            worker.child.set_time_limit(worker.query.seconds + GRACE_SECONDS)
+            worker.child.send(worker.query)
 
     def _start_worker(self) -> _SolverWorker:
-        worker = _SolverWorker(*start_child(_worker_main, self._make_solver, query_folder()))
+        worker = _SolverWorker(SupervisedChild(_worker_main, self._make_solver, query_folder()))
         self._workers.append(worker)
         return worker
 
     def _receive(self, worker: _SolverWorker) -> Iterator[tuple[Query, QueryAnswer]]:
-        """Read one message from a worker: yield an answer, record `READY`, or raise the worker's error."""
+        """Yield a worker's answer if it has one, or *unknown* if it died or is overdue. Raise the worker's error."""
         query = worker.query
         assert query is not None
         try:
-            message = worker.pipe.recv()
-        except (EOFError, OSError):
+            message = worker.child.receive()
+        except ChildExitedError:
             yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=SolverDied())
             return
-        if isinstance(message, QuorateError):
-            raise message
-        if message == READY:
-            worker.ready = True
-            worker.start_clock()
-        else:
+        if message is not NO_MESSAGE:
             worker.query = None
             yield query, message
+        elif worker.child.is_overdue():
+            yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
 
     def _kill_worker(self, worker: _SolverWorker) -> Query:
         """Stop a worker and return its unanswered query."""
         query = worker.query
         assert query is not None
         self._workers.remove(worker)
-        stop_child(worker.process, worker.pipe)
+        worker.child.stop()
         return query
 
 

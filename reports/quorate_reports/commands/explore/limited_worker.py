@@ -13,14 +13,19 @@ from typing import Any, Generic, TypeVar
 
 from quorate.data.errors import InternalError, QuorateError
 from quorate.host import processes
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    receive_requests,
+    report_ready,
+)
 
 Request = TypeVar("Request")
 Response = TypeVar("Response")
 MAX_REQUEST_BYTES = 2 * 10**9
 """The additional memory that one request may use."""
 POLL_SECONDS = 0.05
-READY = "ready"
-"""The worker's first message, so that its start-up time is not charged to the first request."""
 
 
 class LimitedWorker(Generic[Request, Response]):
@@ -30,11 +35,12 @@ class LimitedWorker(Generic[Request, Response]):
     def __init__(self, handler: Callable[[Request], Response], seconds: float) -> None:
         self._handler, self._seconds = handler, seconds
         self._lock, self._is_closed = threading.Lock(), False
-        self._start_process()
+        self._child = SupervisedChild(_worker_loop, handler, seconds)
 
-    def _start_process(self) -> None:
-        self._process, self._pipe = processes.start_child(_worker_loop, self._handler, self._seconds)
-        self._is_ready = False
+    def _restart(self) -> None:
+        self._child.stop()
+        if not self._is_closed:
+            self._child = SupervisedChild(_worker_loop, self._handler, self._seconds)
 
     def call(self, request: Request) -> Response | None:
         """Return the handler's response, or None if it exceeded a limit. Raises InternalError if the handler fails."""
@@ -42,52 +48,44 @@ class LimitedWorker(Generic[Request, Response]):
             if self._is_closed:
                 return None
             try:
-                reply = self._send_and_wait(request)
-            except (EOFError, OSError):
-                reply = None
-            if reply is None or isinstance(reply, QuorateError):
-                processes.stop_child(self._process, self._pipe)
-                if not self._is_closed:
-                    self._start_process()
-            if isinstance(reply, QuorateError):
-                raise reply if isinstance(reply, InternalError) else InternalError(reply.message, hint=reply.hint)
-            response: Response | None = reply
+                response: Response | None = self._send_and_wait(request)
+            except ChildExitedError:
+                response = None
+            except QuorateError as error:
+                self._restart()
+                raise InternalError(error.message, hint=error.hint) from None
+            if response is None:
+                self._restart()
             return response
 
     def _send_and_wait(self, request: Request) -> Any:
-        if not self._is_ready:
-            if (first := self._pipe.recv()) != READY:
-                return first
-            self._is_ready = True
-        pid = self._process.pid
+        # The start-up is not charged to the first request.
+        self._child.wait_for_startup()
+        pid = self._child.pid
         max_memory, cpu_seconds = processes.resident_memory(pid) + MAX_REQUEST_BYTES, processes.cpu_stopwatch(pid)
-        self._pipe.send(request)
+        self._child.send(request)
         used, last_progress = 0.0, time.monotonic()
-        while not processes.is_readable(self._pipe, POLL_SECONDS):
+        while (response := self._child.receive(POLL_SECONDS)) is NO_MESSAGE:
             before, used = used, cpu_seconds()
             if used != before:
                 last_progress = time.monotonic()
             idle = time.monotonic() - last_progress
             if max(used, idle) > self._seconds or processes.resident_memory(pid) > max_memory:
                 return None
-        return self._pipe.recv()
+        return response
 
     def close(self) -> None:
         """Kill the worker process. A call in progress returns None."""
         self._is_closed = True
-        self._process.kill()
+        self._child.kill()
         with self._lock:
-            processes.stop_child(self._process, self._pipe)
+            self._child.stop()
 
 
 def _worker_loop(handler: Callable[[Any], Any], seconds: float, pipe: Connection) -> None:
     processes.limit_memory_growth(MAX_REQUEST_BYTES)
-    pipe.send(READY)
-    while True:
-        try:
-            request = pipe.recv()
-        except EOFError:
-            return
+    report_ready(pipe)
+    for request in receive_requests(pipe):
         processes.set_cpu_alarm(seconds)
         try:
             response = handler(request)

@@ -157,7 +157,7 @@ def test_exhausted_z3_budget_reports_no_vacuity(tmp_path, monkeypatch):
 def test_results_are_cached_unless_interrupted(tmp_path, monkeypatch):
     assert vacuous_invariants(Counter, cache_dir=tmp_path, interrupted=lambda: True) == {}
     first = vacuous_invariants(Counter, cache_dir=tmp_path)
-    monkeypatch.delattr(validity, "start_child")
+    monkeypatch.delattr(validity, "SupervisedChild")
     assert vacuous_invariants(Counter, cache_dir=tmp_path) == first != {}
 
 

@@ -7,8 +7,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
-from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError
-from quorate.host.processes import ChildProcess, cpu_stopwatch, is_readable, start_child, stop_child
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.host.supervision import (
+    NO_MESSAGE,
+    ChildExitedError,
+    SupervisedChild,
+    report_ready,
+)
 from quorate.smt.cache_key import solver_cache_entry
 
 if TYPE_CHECKING:
@@ -16,8 +21,6 @@ if TYPE_CHECKING:
 
 MAX_CPU_SECONDS = 4.0
 """A backstop for conditions that take very long to evaluate or to encode, which z3's `rlimit` does not cover."""
-READY = "ready"
-"""The child's first message. Its CPU time counts from then on."""
 
 
 def check_validity(
@@ -34,39 +37,28 @@ def check_validity(
     cached: list[bool | None] | None = entry.read_json()
     if cached is not None:
         return cached
-    process, pipe = start_child(_send_answers, conditions)
-    try:
-        for index, answer in _receive_answers(process, pipe, interrupted):
+    with SupervisedChild(_send_answers, conditions) as child:
+        for index, answer in _receive_answers(child, interrupted):
             answers[index] = answer
-    finally:
-        stop_child(process, pipe)
     if not interrupted():
         entry.write_json(answers)
     return answers
 
 
-def _receive_answers(
-    process: ChildProcess, pipe: Connection, interrupted: Callable[[], bool]
-) -> Iterator[tuple[int, bool]]:
+def _receive_answers(child: SupervisedChild, interrupted: Callable[[], bool]) -> Iterator[tuple[int, bool]]:
     """Yield the child's answers until it exits, exceeds its CPU time or is interrupted."""
-    cpu_seconds = None
+    child.set_time_limit(MAX_CPU_SECONDS, cpu_time=True)
     while not interrupted():
-        if not is_readable(pipe, 0.05):
-            if cpu_seconds is not None and cpu_seconds() > MAX_CPU_SECONDS:
-                return
-            continue
         try:
-            message = pipe.recv()
-        except (EOFError, OSError):
-            if cpu_seconds is None and not interrupted():
+            message = child.receive(0.05)
+        except ChildExitedError:
+            if not child.is_ready and not interrupted():
                 raise InternalError("the process for the vacuity check did not start", hint=BUG_REPORT_HINT) from None
             return
-        if isinstance(message, QuorateError):
-            raise message
-        if message == READY:
-            cpu_seconds = cpu_stopwatch(process.pid)
-        else:
+        if message is not NO_MESSAGE:
             yield message
+        elif child.is_overdue():
+            return
 
 
 def _question(condition: CompiledInvariant) -> object:
@@ -78,6 +70,6 @@ def _question(condition: CompiledInvariant) -> object:
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:
     from quorate.analyses.check.vacuity.decide import decide_validity
 
-    pipe.send(READY)
+    report_ready(pipe)
     for answer in decide_validity(conditions):
         pipe.send(answer)
