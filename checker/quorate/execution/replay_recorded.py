@@ -14,6 +14,7 @@ from quorate.execution.conditions import violated_constraint
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
 from quorate.execution.state_estimation import StepPattern, matching_steps
+from quorate.execution.step_outcomes import StepPruned, StepTaken, classify_step
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data
@@ -130,11 +131,12 @@ def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_sta
         if goal(state):
             return True
         for step in model._interpreter.transitions(state):
-            if step.cut or (step.state is not None and violated_constraint(model, step.state)):
-                return None
-            if step.state is not None and step.state not in seen:
-                if len(seen) >= max_states:
+            match classify_step(model, step):
+                case StepPruned():
                     return None
-                seen.add(step.state)
-                queue.append(step.state)
+                case StepTaken(target) if target not in seen:
+                    if len(seen) >= max_states:
+                        return None
+                    seen.add(target)
+                    queue.append(target)
     return False

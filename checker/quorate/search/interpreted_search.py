@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from quorate.data.errors import UsageError
 from quorate.data.trace import Fault
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
+from quorate.execution.step_outcomes import StepFaulted, StepPruned, classify_step
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition, value_to_data
@@ -140,16 +141,16 @@ class InterpretedSearch:
             self._steps_cache[state] = tuple(self.model._interpreter.transitions(state))
         for step in self._steps_cache[state]:
             try:
-                is_pruned = step.state is not None and not self._passes_constraints(step.state)
+                outcome = classify_step(self.model, step)
             except ConditionError as error:
                 self._record_error(error, state_id, step)
                 continue
-            if step.fault is not None:
-                graph.faults.append((state_id, step.fault))
-            elif step.state is None or is_pruned:
+            if isinstance(outcome, StepFaulted):
+                graph.faults.append((state_id, outcome.fault))
+            elif isinstance(outcome, StepPruned):
                 graph.cut[state_id] = graph.cut.get(state_id, 0) + 1
-            elif discover or step.state in graph.ids:
-                target = self._add_state(step.state)
+            elif discover or outcome.target in graph.ids:
+                target = self._add_state(outcome.target)
                 violated = self._find_violated(self.step_invariants, state_id, step)
                 graph.edges.append(InterpretedEdge(state_id, target, step, violated))
             else:

@@ -12,7 +12,8 @@ from dataclasses import dataclass
 
 from quorate.codegen.packing.codec import is_program_counter
 from quorate.data.trace import Trace
-from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
+from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.execution.step_outcomes import StepPruned, StepTaken, classify_step
 from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE
@@ -115,9 +116,11 @@ class _AvoidanceSearch:
 
     def _target(self, step: Transition) -> State | None:
         """Return the state after a step. For a pruned or failing step, record that no proof is possible."""
-        if step.state is not None and violated_constraint(self.model, step.state) is None:
-            return step.state
-        self.unknown = self.unknown or ("a bound prunes some executions" if step.fault is None else "a step fails")
+        outcome = classify_step(self.model, step)
+        if isinstance(outcome, StepTaken):
+            return outcome.target
+        reason = "a bound prunes some executions" if isinstance(outcome, StepPruned) else "a step fails"
+        self.unknown = self.unknown or reason
         self.remaining = min(self.remaining, MAX_STATES_AFTER_UNKNOWN)
         return None
 

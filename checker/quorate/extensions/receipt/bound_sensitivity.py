@@ -6,7 +6,8 @@ import time
 from collections import deque
 from collections.abc import Sequence
 
-from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
+from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.execution.step_outcomes import StepPruned, classify_step
 from quorate.extensions.receipt.receipt_findings import HiddenByBound
 from quorate.language.actions import ignoring_bounds
 from quorate.language.model import Model, iter_initial_states
@@ -24,7 +25,9 @@ def find_hidden_violation(model: Model) -> HiddenByBound | None:
     invariants = [prop for prop in model._meta.model_properties() if prop.is_any_invariant]
     deadline = time.perf_counter() + MAX_SECONDS
     # Each state is paired with the bound it is beyond, or "". Crossings go first, because no search has covered them.
-    frontier = deque((state, _failed_constraint(model, state)) for state in iter_initial_states(model))
+    frontier = deque(
+        (state, _exceeded_bound(model, Transition("init", {}, state))) for state in iter_initial_states(model)
+    )
     visited = {state for state, _ in frontier}
     for _ in range(MAX_EXPANDED_STATES):
         if not frontier or time.perf_counter() > deadline:
@@ -51,9 +54,9 @@ def _unbounded_successors(model: Model, state: State, bound: str) -> Sequence[tu
     successors: list[tuple[State | None, str]] = []
     for step in steps:
         cut = pruned.get(_step_key(step))
-        crossed = bound or (cut.span.text() if cut is not None and cut.span is not None else "")
+        crossed = bound if cut is None else _exceeded_bound(model, cut)
         if step.state is not None:
-            successors.append((step.state, crossed or _failed_constraint(model, step.state)))
+            successors.append((step.state, crossed or _exceeded_bound(model, step)))
         elif crossed and step.fault is not None and step.fault.kind == "assert":
             successors.append((None, crossed))
     return successors
@@ -63,12 +66,16 @@ def _step_key(step: Transition) -> tuple[str, str]:
     return step.action, repr(step.arguments)
 
 
-def _failed_constraint(model: Model, state: State) -> str:
-    """Return the name of the first constraint that prunes the state or is undefined in it, or ""."""
+def _exceeded_bound(model: Model, step: Transition) -> str:
+    """Return the source of the `within` or the name of the constraint that prunes a step, or "". A constraint that is
+    undefined after the step counts as exceeded."""
     try:
-        return violated_constraint(model, state) or ""
+        outcome = classify_step(model, step)
     except ConditionError as error:
         return error.name
+    if not isinstance(outcome, StepPruned):
+        return ""
+    return outcome.constraint or ("" if step.span is None else step.span.text())
 
 
 def _is_violated(model: Model, prop: Property, old: State, new: State) -> bool:
