@@ -7,7 +7,8 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TypeAlias
 
 from quorate.language.active_assumptions import satisfies_assumptions
-from quorate.language.model import Model, declared_parameters
+from quorate.language.model import Model
+from quorate.language.size_parameters import size_parameters
 
 Values: TypeAlias = Mapping[str, int]
 
@@ -29,11 +30,8 @@ def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -
     (such as crashes) is off. A size, such as a number of nodes, multiplies the state space, and so keeps the model's
     value unless it is the one that is raised.
     """
-    declared = {name: param for name, param in declared_parameters(model).items() if name in free}
-    given = {
-        name: param.resolve(model._meta.parameters_in_use) for name, param in declared.items() if param.choices is None
-    }
-    default = {name: value for name, value in given.items() if type(value) is int}
+    declared = size_parameters(model, free)
+    default = {name: size.value for name, size in declared.items()}
     points = [{name: point.get(name, value) for name, value in default.items()} for point in searched or [default]]
     lowest = {name: min(point[name] for point in points) for name in default}
     highest = {name: max(point[name] for point in points) for name in default}
@@ -44,7 +42,7 @@ def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -
     raised = {
         name: highest[name] + 1
         for name in sorted(default, key=is_size.__getitem__)
-        if (maximum := declared[name].maximum) is None or highest[name] < maximum
+        if declared[name].can_exceed(highest[name])
     }
     stages = (
         (Strategy.NOVELTY, plain),

@@ -5,7 +5,6 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INCREASE, MAX_INSTANCE_STATES
@@ -14,7 +13,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.trace import Trace
-from quorate.language.params import increment_parameters
+from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full
 
@@ -51,13 +50,9 @@ def find_step_failure(
 
 def _nearby_builds(build: ModelBuild, free: Sequence[str]) -> Iterator[ModelBuild]:
     """Yield the model with fewer nodes, with each free parameter raised by one, and with a few more nodes."""
-    model = build.model
-    declared = {
-        name: param for name, param in {**model._meta.parameters(), **model._meta.node_counts()}.items() if name in free
-    }
-    values: dict[str, Any] = {name: param.resolve(model._meta.parameters_in_use) for name, param in declared.items()}
-    sizes = [name for name in node_count_parameters(model) if name in declared]
-    smaller = [(name, values[name] - 1) for name in sizes if values[name] > (declared[name].minimum or 1)]
-    larger = [(name, values[name] + extra) for extra in range(2, MAX_INCREASE + 1) for name in sizes]
-    changes = (*smaller, *increment_parameters(declared, values).items(), *larger)
+    sizes = size_parameters(build.model, free)
+    counts = [(name, sizes[name]) for name in node_count_parameters(build.model) if name in sizes]
+    smaller = [(name, count.value - 1) for name, count in counts if count.value > (count.minimum or 1)]
+    larger = [(name, count.value + extra) for extra in range(2, MAX_INCREASE + 1) for name, count in counts]
+    changes = (*smaller, *increment_sizes(sizes).items(), *larger)
     yield from build.valid_instances({name: value} for name, value in changes)

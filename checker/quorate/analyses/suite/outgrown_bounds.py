@@ -26,7 +26,7 @@ from quorate.data.trace import violation_name
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
 from quorate.host.deadline import Deadline
 from quorate.language.active_assumptions import satisfies_assumptions
-from quorate.language.params import increment_parameters
+from quorate.language.size_parameters import increment_sizes, size_parameters
 
 TOTAL_SECONDS = 300.0
 SECONDS_PER_SEARCH = 60.0
@@ -192,7 +192,7 @@ def _larger_bounds(outcome: CheckOutcome) -> dict[str, int]:
         # A condition may read its bound through a helper or a local variable.
         pruning |= bounds.keys() & re.findall(r"\w+", cut.condition) or bounds.keys()
     larger = {}
-    for name, value in increment_parameters(bounds, model._meta.parameter_values).items():
+    for name, value in increment_sizes(size_parameters(model, bounds)).items():
         # Liveness needs room for every execution to finish, and spare room adds no states.
         doubled = max(2 * (value - 1), value)
         candidates = [min(doubled, bounds[name].maximum or doubled), value] if is_open_at_bound else [value]

@@ -18,7 +18,7 @@ from quorate.extensions.repair.results import Mend, Rejection
 from quorate.extensions.repair.source_patches import UnpatchableError
 from quorate.host.deadline import Deadline
 from quorate.language.model import Model
-from quorate.language.params import increment_parameters
+from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.search.limits import Limits
 
 MAX_LARGER_PARAMETERS = 3
@@ -44,7 +44,7 @@ class Verifier:
         self.rejected = Counter[Rejection]()
         self._results: dict[tuple[RepairTarget, str, tuple[Edit, ...]], CandidateResult] = {}
         declared = model._meta.parameters()
-        self.larger = increment_parameters(declared, model._meta.parameter_values)
+        self.larger = increment_sizes(size_parameters(model, declared))
         self.bounds = [name for name in self.larger if declared[name].is_bound]
 
     def for_text(self, repair: Mend) -> Verifier:

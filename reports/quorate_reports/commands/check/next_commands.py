@@ -18,7 +18,8 @@ from quorate.host import shell
 from quorate.host.deadline import Deadline
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
-from quorate.language.params import constant_to_data, increment_parameters
+from quorate.language.params import constant_to_data
+from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate_reports.cli.options import (
     MODEL_HELP,
     along_option,
@@ -104,7 +105,7 @@ def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptio
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:
         return [SuggestedCommand("enlarge", shell_command("check", options, params | dict([raised])))]
-    larger = increment_parameters(model._meta.parameters(), model._meta.parameter_values)
+    larger = increment_sizes(size_parameters(model, model._meta.parameters()))
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)
     if name is None or result.states.distinct > MAX_STATES_TO_ENLARGE:

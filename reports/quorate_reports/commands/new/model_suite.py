@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 
 import quorate
-from quorate.analyses.prove.assumptions import instance_scope
 from quorate.analyses.suite.config import SUITE_FILENAME
 from quorate.data.errors import Exit, LoadError, ParameterError, UsageError
 from quorate.host import shell
 from quorate.language.loading.finder import find_model, split_spec
 from quorate.language.loading.importer import loaded_files
 from quorate.language.model import Model
+from quorate.language.size_parameters import size_parameters
 from quorate_reports.commands.new.protocol_copy import GITIGNORE, SUITE_HEADER
 
 MAX_NEARBY_STATES = 2_000_000
@@ -88,8 +88,8 @@ class SuiteDraft:
 
 def _nearby_sizes(model: Model) -> Iterator[tuple[str, int]]:
     """Yield each integer parameter and node count with its next higher value, and with its next lower one above 1."""
-    for name, value in instance_scope(model).fixed:
-        yield from ((name, other) for other in (value - 1, value + 1) if other > min(value, 1))
+    for name, size in size_parameters(model).items():
+        yield from ((name, other) for other in (size.value - 1, size.value + 1) if other > min(size.value, 1))
 
 
 def _toml(value: int | str) -> str:

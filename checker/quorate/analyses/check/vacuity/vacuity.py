@@ -14,7 +14,7 @@ from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
-from quorate.language.params import Param, increment_parameters
+from quorate.language.size_parameters import increment_sizes, size_parameters
 
 
 def vacuous_invariants(
@@ -60,10 +60,10 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
 def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
     """Yield one `{name: value + 1}` override for each integer parameter and each count of symmetric nodes."""
     # asymmetric nodes have fixed roles, so their number is not a free parameter
-    counts: dict[str, Param] = {name: count for name, count in model._meta.node_counts().items() if count.name == name}
-    symmetric = {name: count for name, count in counts.items() if model._meta.lookup(name).symmetric is not False}
-    current = {name: count.default for name, count in symmetric.items()} | model._meta.parameter_values
-    for name, value in increment_parameters({**symmetric, **model._meta.parameters()}, current).items():  # type: ignore[arg-type]
+    counts = [name for name, count in model._meta.node_counts().items() if count.name == name]
+    symmetric = [name for name in counts if model._meta.lookup(name).symmetric is not False]
+    sizes = size_parameters(model, symmetric) | size_parameters(model, model._meta.parameters())
+    for name, value in increment_sizes(sizes).items():
         yield {name: value}
 
 

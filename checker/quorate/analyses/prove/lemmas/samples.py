@@ -20,6 +20,7 @@ from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.language.active_assumptions import satisfies_assumptions
+from quorate.language.size_parameters import size_parameters
 from quorate.language.types import IntType, NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.expander import Expander
@@ -126,47 +127,30 @@ def larger_instances(build: ModelBuild, fixed: Collection[str], voting: Collecti
 
     The node counts in `voting` are also set to 5, because with 3 or 4 nodes a majority is all nodes but one.
     """
-    values = _size_parameters(build)
-    grown = {name: value + 1 for name, value in values.items() if name not in fixed}
+    grown = {name: size.value + 1 for name, size in size_parameters(build.model).items() if name not in fixed}
     changes: list[Mapping[str, int]] = [{name: value} for name, value in grown.items()]
     if len(changes) > 1:
         changes = [*changes[: MAX_SIZES - 1], grown]
     changes += [{name: 5} for name in voting if name in grown and grown[name] < 5]
-    instances = (try_resize(build, _with_quorum_sizes(build, change, fixed)) for change in changes)
-    yield from dict.fromkeys(filter(None, instances))
+    instances = build.valid_instances(_with_quorum_sizes(build, change, fixed) for change in changes)
+    yield from dict.fromkeys(filter(_can_sample, instances))
 
 
 def _with_quorum_sizes(build: ModelBuild, change: Mapping[str, int], fixed: Collection[str]) -> Mapping[str, int]:
     """If an assumption such as `r + w > n` rules out a change, raise the protocol's settings with it."""
     if satisfies_assumptions(build.model, change):
         return change
-    values = _size_parameters(build)
-    return {**{name: values[name] + 1 for name in protocol_settings(build.model) if name not in fixed}, **change}
+    sizes = size_parameters(build.model)
+    return {**{name: sizes[name].value + 1 for name in protocol_settings(build.model) if name not in fixed}, **change}
 
 
-def _size_parameters(build: ModelBuild) -> dict[str, Any]:
-    model = build.model
-    values = {
-        name: model._meta.parameters_in_use[name]
-        for name, param in model._meta.parameters().items()
-        if not param.choices
-    }
-    return values | {
-        name: count.resolve(model._meta.parameters_in_use) for name, count in model._meta.node_counts().items()
-    }
-
-
-def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None:
-    """Return the build with other size parameters, or None if a proof does not cover it or it has no initial state."""
-    if not satisfies_assumptions(build.model, sizes):
-        return None
+def _can_sample(instance: ModelBuild) -> bool:
+    """Return True if an instance compiles and has an initial state."""
     try:
-        instance = build.with_parameters(sizes)
         instance.system(())
-        next(iter(instance.model._interpreter.initial_states()))
-    except (LoadError, ParameterError, StopIteration):
-        return None
-    return instance
+        return bool(instance.model._interpreter.initial_states())
+    except (LoadError, ParameterError):
+        return False
 
 
 def grow_to_fit(build: ModelBuild, limit: int, fixed: Collection[str], sort: type[IntType | NodeType]) -> ModelBuild:
@@ -177,7 +161,11 @@ def grow_to_fit(build: ModelBuild, limit: int, fixed: Collection[str], sort: typ
         groups = BoundVariables(instance.model, limit).by_type()
         return sum(min(len(names), kind.cardinality) for kind, names in groups.items() if isinstance(kind, sort))
 
-    for name in (name for name in _size_parameters(build) if name not in fixed):
-        while (larger := try_resize(build, {name: _size_parameters(build)[name] + 1})) and fit(larger) > fit(build):
+    def grow(instance: ModelBuild, name: str) -> ModelBuild | None:
+        change = {name: size_parameters(instance.model)[name].value + 1}
+        return next(filter(_can_sample, instance.valid_instances([change])), None)
+
+    for name in (name for name in size_parameters(build.model) if name not in fixed):
+        while (larger := grow(build, name)) and fit(larger) > fit(build):
             build = larger
     return build

@@ -14,6 +14,7 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.host.deadline import Deadline
 from quorate.language.history.effects import reads_history
 from quorate.language.model import Model
+from quorate.language.size_parameters import size_parameters
 from quorate.search.exploration import Exploration
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit
@@ -33,8 +34,8 @@ MAX_INTERPRETED_STEPS = 1_000
 
 def small_instances(build: ModelBuild, bounds: Sequence[str], max_increase: int = MAX_INCREASE) -> Iterator[ModelBuild]:
     """Yield the model at the smallest values of the parameters `bounds`, in ascending order. Skip invalid values."""
-    declared = {**build.model._meta.parameters(), **build.model._meta.node_counts()}
-    minimums = [declared[name].minimum or 0 for name in bounds]
+    sizes = size_parameters(build.model)
+    minimums = [sizes[name].minimum or 0 for name in bounds]
     candidates = itertools.product(range(max_increase + 1), repeat=len(bounds))
     for increases in sorted((offsets for offsets in candidates if sum(offsets) <= max_increase), key=sum):
         values = {name: low + above for name, low, above in zip(bounds, minimums, increases, strict=True)}
