@@ -16,8 +16,9 @@ from typing import Any
 
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration
-from quorate.language.declarations import Declaration, NodeConstant, RecordConstant
+from quorate.language.declarations import Declaration, RecordConstant
 from quorate.language.metadata import lookup_attribute
+from quorate.language.node_declarations import NodeConstant
 from quorate.language.overrides import LIST_ATTRIBUTES
 from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, NodeCount, Param

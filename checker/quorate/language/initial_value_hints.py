@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from quorate.data.errors import Diagnostic
-from quorate.language.declarations import Message, Node, Record
+from quorate.language.declarations import Message, Record
+from quorate.language.node_declarations import Node
 from quorate.language.source.locations import attributes_used_in_classes, find_declaration, names_read_in_classes
 from quorate.language.types import (
     BagType,

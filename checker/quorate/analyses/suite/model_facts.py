@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claims import ParameterValue
 from quorate.analyses.suite.definitions.observers import only_observes
-from quorate.language.declarations import Declaration, Node, Party
+from quorate.language.declarations import Declaration
 from quorate.language.loading.finder import find_model
 from quorate.language.model import Model, declared_parameters, user_classes
+from quorate.language.node_declarations import Node, Party
 from quorate.language.params import Param, constant_to_data
 
 

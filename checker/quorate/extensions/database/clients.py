@@ -7,7 +7,8 @@ from typing import Any
 
 from quorate.extensions.database.declarations import Transaction
 from quorate.extensions.database.variables import declare
-from quorate.language.declarations import Declaration, Int, Node
+from quorate.language.declarations import Declaration, Int
+from quorate.language.node_declarations import Node
 from quorate.language.reserved_names import error_at
 
 

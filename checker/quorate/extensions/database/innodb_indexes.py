@@ -14,7 +14,8 @@ from dataclasses import dataclass
 from quorate.extensions.database.conditions import reads_row
 from quorate.extensions.database.declarations import DatabaseTable
 from quorate.extensions.database.foreign_keys import as_foreign_key
-from quorate.language.declarations import Declaration, Int, Members, Node, Option
+from quorate.language.declarations import Declaration, Int, Members, Option
+from quorate.language.node_declarations import Node
 
 
 @dataclass(frozen=True)

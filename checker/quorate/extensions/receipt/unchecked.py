@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from quorate.analyses.check.vacuity.vacuity import larger_parameters
 from quorate.data.errors import QuorateError
 from quorate.extensions.receipt.receipt_caveats import FAULT_CAVEATS, FaultNotModeled, SizeNotRaised
-from quorate.language.declarations import Declaration, Int, Node, Party
+from quorate.language.declarations import Declaration, Int
 from quorate.language.faults.injection import with_faults
 from quorate.language.model import Model, user_classes
+from quorate.language.node_declarations import Node, Party
 from quorate.language.params import Expression
 from quorate.language.source.locations import find_declaration
 from quorate.language.types import NetworkType

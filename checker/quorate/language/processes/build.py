@@ -14,7 +14,8 @@ from typing import Any
 from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration, action, receive, require
 from quorate.language.collection_arguments import StateDomain, as_domain
-from quorate.language.declarations import Declaration, Message, Node, Option, Union
+from quorate.language.declarations import Declaration, Message, Option, Union
+from quorate.language.node_declarations import Node
 from quorate.language.processes.declarations import DONE, Process, make_label_enum
 from quorate.language.processes.split_generator import GeneratorSplitter, label_variable
 from quorate.language.processes.yield_points import YieldPoint

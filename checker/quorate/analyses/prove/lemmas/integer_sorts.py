@@ -7,8 +7,9 @@ import copy
 from typing import Any
 
 from quorate.language.collections import Seq
-from quorate.language.declarations import Declaration, Int, Node, Resolver
+from quorate.language.declarations import Declaration, Int, Resolver
 from quorate.language.model import Model
+from quorate.language.node_declarations import Node
 from quorate.language.params import BinaryExpression, Expression, Param
 from quorate.language.types import IntType, SeqType, Type
 

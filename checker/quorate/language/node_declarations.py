@@ -1,0 +1,96 @@
+"""The declarations of node types, and the constant that names one node in a class body."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from quorate.data.errors import DeclarationError, ParameterError
+from quorate.language.aliases import type_in_running_model
+from quorate.language.declarations import Declaration, Resolver
+from quorate.language.params import Expression, NodeCount
+from quorate.language.types import NodeType, Type
+
+
+class Node(Declaration):
+    """A type of `n` node identities: `Server = Node(3)`.
+
+    Nodes are interchangeable, which allows symmetry reduction. `symmetric=False` orders them instead (`i < j`,
+    `i.index`). They print as s1, s2, …, using `prefix` or else the first letter of the type's name.
+
+    Diagrams give a lane to the nodes that act, and none to data such as keys. `data=True` or `data=False` overrides
+    that inference, and has no effect on the search.
+    """
+
+    def __init__(
+        self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None, data: bool | None = None
+    ) -> None:
+        super().__init__()
+        count: Any = n
+        if not isinstance(count, int | Expression):
+            hint = "write Node(3); use an Enum class for named values"
+            raise DeclarationError("Q015", "Node needs the number of nodes as an integer", hint)
+        if not isinstance(data, bool | None):
+            raise DeclarationError("Q015", f"data must be True or False, not {data!r}", "write Node(3, data=True)")
+        self.n, self.symmetric, self.prefix = n, symmetric, prefix
+        self.is_data = data
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        super().__set_name__(owner, name)
+        if isinstance(self.n, int):
+            self.n = NodeCount(self.n, name)
+
+    def resolve(self, resolver: Resolver) -> Type:
+        n = resolver.resolve_int(self.n, "the size of a Node type")
+        if not 1 <= n <= resolver.max_nodes:
+            raise ParameterError(f"{self.name or 'a Node type'} has {n} nodes: it must be 1..{resolver.max_nodes}")
+        return NodeType(n, symmetric=self.symmetric, prefix=self.prefix or (self.name or "n")[0].lower())
+
+    def __getitem__(self, index: Any) -> Any:
+        """Return a node. In a class body, which does not know the size, that is a constant for `init=`."""
+        if type_in_running_model(self) is not None:
+            return super().__getitem__(index)
+        if self.symmetric or type(index) is not int or index < 0:
+            hint = "write symmetric=False and an index from 0, or choose the node in a method under @init(x=T)"
+            raise DeclarationError("Q003", "a class body can name only a node of an ordered type, by its index", hint)
+        return NodeConstant(self, index)
+
+    def __call__(self, *_: Any) -> Any:
+        """Raise DeclarationError: nodes cannot be constructed, only chosen as arguments."""
+        hint = "choose one in a method under @init(x=T), for a variable that is declared as Var(T, init=...)"
+        raise DeclarationError("Q003", "a Node type cannot be called to create a node", hint)
+
+
+class Party(Node):
+    """A singleton node, such as a broker, a database or a coordinator: `broker = Party()`.
+
+    In the class body it is a type, as in `Ask = Message(src=Client, dst=broker)`. In a method, `self.broker` is the
+    node itself. It prints as `called`, or else as its name. Steps that involve no other node are attributed to it.
+    """
+
+    def __init__(self, *, called: str | None = None) -> None:
+        super().__init__(1, symmetric=False, prefix=called)
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        # Skip `Node.__set_name__`, which would make the node count a parameter.
+        Declaration.__set_name__(self, owner, name)
+
+    def __get__(self, instance: Any, owner: type | None = None) -> Any:
+        value = super().__get__(instance, owner)
+        return value.unrank(0) if isinstance(value, NodeType) else value
+
+    def resolve(self, resolver: Resolver) -> Type:
+        return NodeType(1, symmetric=False, prefix=self.prefix or self.name or "party", is_party=True)
+
+
+@dataclass(frozen=True)
+class NodeConstant:
+    """The node with a zero-based `index` in an ordered node type, as a class-body constant."""
+
+    type: Declaration
+    index: int
+
+    @property
+    def hint(self) -> str:
+        """The advice for a method that uses this constant. Only a running model knows the type's size."""
+        return f"write {self.type.name or 'T'}[{self.index}] inside the method"
