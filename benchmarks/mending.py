@@ -1,6 +1,6 @@
 """Repairs the shipped broken variants and prints Markdown: `python benchmarks/mending.py RESULTS [VARIANT …]`.
 
-`benchmarks/repaired-variants.md` is the output for all variants. The file RESULTS stores one measurement per line, so
+`benchmarks/repaired-variants.md` has the summary of one run. The file RESULTS stores one measurement per line, so
 that an interrupted run can resume. Measurements of other code, or with other settings, are ignored.
 
 Each variant is isolated: the correct methods that it overrides are removed from its base classes, unless it calls them

@@ -14,7 +14,7 @@ from quorate.execution.conditions import violated_constraint
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
 from quorate.execution.state_estimation import StepPattern, matching_steps
-from quorate.execution.step_outcomes import StepPruned, StepTaken, classify_step
+from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data
@@ -132,7 +132,7 @@ def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_sta
             return True
         for step in model._interpreter.transitions(state):
             match classify_step(model, step):
-                case StepPruned():
+                case StepCutOff():
                     return None
                 case StepTaken(target) if target not in seen:
                     if len(seen) >= max_states:

@@ -21,7 +21,7 @@ class StepTaken:
 
 
 @dataclass(frozen=True)
-class StepPruned:
+class StepCutOff:
     """The outcome of a step that the named `constraint` prunes, or a `within` if that is None."""
 
     constraint: str | None
@@ -34,11 +34,11 @@ class StepFaulted:
     fault: Fault
 
 
-def classify_step(model: Model, step: Transition) -> StepTaken | StepPruned | StepFaulted:
+def classify_step(model: Model, step: Transition) -> StepTaken | StepCutOff | StepFaulted:
     """Return the outcome of an enabled step. Raise ConditionError if a constraint cannot be evaluated after it."""
     if step.fault is not None:
         return StepFaulted(step.fault)
     if step.state is None:
-        return StepPruned(None)
+        return StepCutOff(None)
     constraint = violated_constraint(model, step.state)
-    return StepTaken(step.state) if constraint is None else StepPruned(constraint)
+    return StepTaken(step.state) if constraint is None else StepCutOff(constraint)

@@ -8,8 +8,10 @@ import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from types import FrameType
-from typing import Any, Self
+from typing import Any, Self, TypeVar
 
+T = TypeVar("T")
+NATIVE_THREAD = "quorate-native-call"
 GRACE_SECONDS = 0.5
 """How long compilation goes on after Ctrl-C. A small model then still gets a report."""
 
@@ -24,7 +26,7 @@ class DeferredInterrupt:
     """
 
     def __init__(self, *, may_abort: bool = False) -> None:
-        self._may_abort = may_abort
+        self.may_abort = may_abort
         self.abort_at: float | None = None
         self.pressed = False
         self._previous_handler: Any = None
@@ -49,7 +51,7 @@ class DeferredInterrupt:
         if self.pressed:
             raise KeyboardInterrupt
         self.pressed = True
-        if self._may_abort:
+        if self.may_abort:
             self.abort_at = time.monotonic() + GRACE_SECONDS
 
 
@@ -60,9 +62,40 @@ def stop_signal(interrupted: Callable[[], bool] | None) -> AbstractContextManage
 
 def abort_if_overdue() -> None:
     """Raise KeyboardInterrupt if no phase has noticed a Ctrl-C in time. The compiler calls this between its units."""
-    interrupt = getattr(signal.getsignal(signal.SIGINT), "__self__", None)
-    if not isinstance(interrupt, DeferredInterrupt) or interrupt.abort_at is None:
-        return
-    if time.monotonic() >= interrupt.abort_at and threading.current_thread() is threading.main_thread():
+    interrupt = _aborting_interrupt()
+    if interrupt is not None and interrupt.abort_at is not None and time.monotonic() >= interrupt.abort_at:
         interrupt.abort_at = None
         raise KeyboardInterrupt
+
+
+def call_abortably(function: Callable[[], T]) -> T:
+    """Call native code that cannot poll. If Ctrl-C aborts the wait, the call goes on in an abandoned thread."""
+    if _aborting_interrupt() is None:
+        return function()
+    from concurrent.futures import Future
+
+    result = Future[T]()
+
+    def run() -> None:
+        try:
+            result.set_result(function())
+        except BaseException as error:  # noqa: BLE001 - raised again in the caller's thread
+            result.set_exception(error)
+
+    thread = threading.Thread(target=run, name=NATIVE_THREAD, daemon=True)
+    thread.start()
+    while thread.is_alive():
+        abort_if_overdue()
+        thread.join(0.05)
+    return result.result()
+
+
+def is_in_native_call() -> bool:
+    """Return True while a function of `call_abortably` runs. A normal exit would free the library under it."""
+    return any(thread.name == NATIVE_THREAD for thread in threading.enumerate())
+
+
+def _aborting_interrupt() -> DeferredInterrupt | None:
+    interrupt = getattr(signal.getsignal(signal.SIGINT), "__self__", None)
+    is_main = threading.current_thread() is threading.main_thread()
+    return interrupt if is_main and isinstance(interrupt, DeferredInterrupt) and interrupt.may_abort else None

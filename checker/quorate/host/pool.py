@@ -10,16 +10,13 @@ from contextlib import ExitStack, suppress
 from multiprocessing.connection import Connection
 from typing import Any, TypeVar
 
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-    is_readable,
-    wait_for_any,
-)
+from quorate.host.deadline import Deadline
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, is_readable, wait_for_any
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")
+GRACE_SECONDS = 1.0
+"""The time that an interrupted job gets for a partial result. Then its worker is killed, and it yields None."""
 POLL_SECONDS = 0.2
 
 
@@ -45,10 +42,13 @@ def run_jobs(
     # The signal to stop a job also ends its worker.
     signaled: set[SupervisedChild] = set()
     is_stopping = False
+    grace = Deadline()
     with ExitStack() as stack:
         idle = [_start_worker(work, stack) for _ in range(min(workers, len(jobs)))]
         while waiting or running:
-            is_stopping = is_stopping or interrupted()
+            if not is_stopping and interrupted():
+                is_stopping = True
+                grace = Deadline(GRACE_SECONDS)
             for worker, job in running.items():
                 if worker not in signaled and (is_stopping or is_cancelled(job)):
                     signaled.add(worker)
@@ -67,6 +67,9 @@ def run_jobs(
                 except ChildExitedError:
                     message = (True, WorkerDied())
                 if message is NO_MESSAGE:
+                    if grace.is_expired:
+                        worker.kill()
+                        yield running.pop(worker), None
                     continue
                 is_result, value = message
                 if is_result:

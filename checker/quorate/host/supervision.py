@@ -10,11 +10,13 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Self
 
 from quorate.data.errors import QuorateError
+from quorate.host.deadline import Deadline
 from quorate.host.processes import cpu_stopwatch, start_child
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
+POLL_SECONDS = 0.1
 NO_MESSAGE = object()
 """The result of `SupervisedChild.receive` after a timeout. None is a valid message."""
 
@@ -40,6 +42,8 @@ class SupervisedChild:
     def __init__(self, task: Callable[..., None], *arguments: Any, may_fork: bool = True) -> None:
         self._process, self._pipe = start_child(task, *arguments, may_fork=may_fork)
         self.pid = self._process.pid
+        self.deadline: Deadline | None = None
+        """If set, it ends every wait for the child."""
         self.is_ready = False
         """True once `receive` has read the child's `report_ready`."""
         self._max_seconds = math.inf
@@ -64,7 +68,7 @@ class SupervisedChild:
         """
         started = time.perf_counter()
         try:
-            message = self._pipe.recv() if is_readable(self._pipe, timeout) else NO_MESSAGE
+            message = self._pipe.recv() if is_readable(self._pipe, timeout, self.deadline) else NO_MESSAGE
         except (EOFError, OSError):
             raise ChildExitedError from None
         if isinstance(message, QuorateError):
@@ -78,7 +82,7 @@ class SupervisedChild:
     def wait_for_startup(self, timeout: float | None = None) -> None:
         """Wait until the child has finished or failed its start-up, for at most `timeout` seconds."""
         if not self.is_ready:
-            is_readable(self._pipe, timeout)
+            is_readable(self._pipe, timeout, self.deadline)
 
     def set_time_limit(self, seconds: float, *, cpu_time: bool = False) -> None:
         """Allow `seconds` of wall time or CPU time from now on, or from `report_ready` if that is later."""
@@ -114,11 +118,18 @@ def wait_for_any(children: Collection[SupervisedChild], timeout: float) -> None:
         wait([child._pipe for child in children], timeout)
 
 
-def is_readable(pipe: Connection, seconds: float | None = 0.0) -> bool:
-    """Return whether `recv` would not block, waiting up to `seconds`. Unlike `poll` on Windows, never raise at EOF."""
+def is_readable(pipe: Connection, seconds: float | None = 0.0, deadline: Deadline | None = None) -> bool:
+    """Return whether `recv` would not block, waiting up to `seconds` or until the `deadline` is over. Unlike `poll` on
+    Windows, never raise at EOF."""
     from multiprocessing.connection import wait
 
-    return bool(wait([pipe], seconds))
+    if deadline is None:
+        return bool(wait([pipe], seconds))
+    deadline = deadline.within(math.inf if seconds is None else seconds)
+    while not wait([pipe], max(0.0, min(POLL_SECONDS, deadline.seconds_left))):
+        if deadline.is_over():
+            return False
+    return True
 
 
 # -- in the child

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from quorate.data.errors import UsageError
 from quorate.data.trace import Fault
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
-from quorate.execution.step_outcomes import StepFaulted, StepPruned, classify_step
+from quorate.execution.step_outcomes import StepCutOff, StepFaulted, classify_step
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition, value_to_data
@@ -147,7 +147,7 @@ class InterpretedSearch:
                 continue
             if isinstance(outcome, StepFaulted):
                 graph.faults.append((state_id, outcome.fault))
-            elif isinstance(outcome, StepPruned):
+            elif isinstance(outcome, StepCutOff):
                 graph.cut[state_id] = graph.cut.get(state_id, 0) + 1
             elif discover or outcome.target in graph.ids:
                 target = self._add_state(outcome.target)

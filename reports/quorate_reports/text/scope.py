@@ -59,10 +59,11 @@ def reduction_lines(result: CheckResult) -> list[str]:
 
 
 def not_checked_lines(result: CheckResult) -> list[str]:
-    """Return the line on the failures that `--reduce` may have hidden, if there are any."""
+    """Return the lines on the steps that were cut short, and on the failures that `--reduce` may have hidden."""
+    lines = [f"Cut short: {join_names(result.cut_short)}"] if result.cut_short else []
     if "assertions" in result.not_checked:
-        return ["Not checked: assertions and runtime errors outside the cone of influence, and deadlock"]
-    return ["Not checked: deadlock"] if result.not_checked else []
+        return [*lines, "Not checked: assertions and runtime errors outside the cone of influence, and deadlock"]
+    return [*lines, "Not checked: deadlock"] if result.not_checked else lines
 
 
 def _describe_search(search: ReducedSearch, is_one_of_several: bool) -> list[str]:

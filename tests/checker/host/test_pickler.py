@@ -13,9 +13,7 @@ import pytest
 from quorate import Int, Model, Var, action, invariant, require
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import QuorateError, UsageError
-from quorate.host.supervision import (
-    SupervisedChild,
-)
+from quorate.host.supervision import SupervisedChild
 from quorate.language.faults.injection import with_faults
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.git_revisions import open_model

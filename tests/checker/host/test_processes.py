@@ -11,9 +11,7 @@ import pytest
 
 from quorate.host.pool import WorkerDied, run_jobs
 from quorate.host.processes import ProcessTree
-from quorate.host.supervision import (
-    SupervisedChild,
-)
+from quorate.host.supervision import SupervisedChild
 
 ROOT = Path(__file__).parents[3]
 STARTING = {"Process", "ProcessPoolExecutor", "Pool", "fork", "forkpty"}

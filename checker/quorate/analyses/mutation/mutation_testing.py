@@ -17,12 +17,7 @@ from quorate.analyses.mutation.mutants import Mutant, generate_mutants
 from quorate.analyses.mutation.original import OriginalRun, run_originals
 from quorate.analyses.suite.checks import SearchCheck
 from quorate.data.errors import InternalError, NothingCheckedError
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-    wait_for_any,
-)
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, wait_for_any
 from quorate.language.loading.finder import find_model
 from quorate.language.source.edits import TextEdit
 

@@ -19,13 +19,9 @@ from quorate.data.reasons.unproved import (
 )
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Induction, Proof, Proved, Violated
+from quorate.host.deadline import Deadline
 from quorate.host.processes import lower_priority
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-    report_ready,
-)
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, report_ready
 from quorate.language.loading.property_selection import non_temporal_properties, usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -62,24 +58,30 @@ class BackgroundProver:
         if self._process is None and self._unsettled and self._cached.refused is None:
             self._process = SupervisedChild(_prover_main, self.build, self.goals, self._unsettled)
 
-    def wait_for_proofs(self, seconds: float) -> Mapping[str, Proof]:
-        """Wait at most `seconds` for the proofs and return them by property name.
+    def wait_for_proofs(self, seconds: float, deadline: Deadline | None = None) -> Mapping[str, Proof]:
+        """Wait at most `seconds` for the proofs, or until the `deadline`, and return them by property name.
 
         A wait of up to `SHORT_WAIT_SECONDS` is also capped at the time elapsed so far (at least one second), so that a
         small check stays fast. There is no wait if the previous check waited as long and settled nothing.
 
         Raises InternalError if z3 and native Python disagree.
         """
+        deadline = deadline or Deadline()
         timeout = seconds
         if seconds <= SHORT_WAIT_SECONDS:
             timeout = min(seconds, max(MIN_WAIT_SECONDS, time.perf_counter() - self.started))
-        if timeout > self._cached.waited:
+        if timeout > self._cached.waited and not deadline.is_over():
             self.start()
         if self._process is not None:
+            self._process.deadline = deadline
+            waited = self._cached.waited
             try:
                 self._receive_proofs(timeout)
             finally:
                 self.close()
+            if deadline.is_over():
+                # A wait that was cut short does not show that the next one is useless.
+                self._cached.waited = min(waited, self._cached.waited)
             self._cache.write(self._cached)
         error = self._cached.refused
         unanswered = SolverDied() if self._crashed else BackgroundProofTimedOut()

@@ -31,12 +31,9 @@ from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, 
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
+from quorate.host.deadline import Deadline
 from quorate.host.interrupt import stop_signal
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-)
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild
 from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
@@ -167,24 +164,18 @@ class _BmcUnroller:
 
     def __init__(self, model: Model, goals: Sequence[Property], seconds: float | None) -> None:
         self.model, self.goals, self.seconds = model, goals, seconds
-        self.deadline = None if seconds is None else time.perf_counter() + seconds
+        self.deadline = Deadline(seconds)
         invariants = [prop for prop in model._meta.model_properties() if prop.kind == "invariant"]
         props = list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)]))
-        prover = Prover(
-            ModelBuild(model), props, QUERY_SECONDS, self._should_stop_proving, lambda line: None, minimize_core=False
-        )
+        prover = Prover(ModelBuild(model), props, QUERY_SECONDS, self.deadline, lambda line: None, minimize_core=False)
         self.queries = prover.make_solver()
-        self._proof_deadline = time.perf_counter() + PROVING_SECONDS
+        prover.stopped = self.deadline.within(PROVING_SECONDS)
         prover.run(InProcessPool(self.queries), (n for n in prover.indices if props[n].kind == "invariant"), 1)
         # Asserting the proved invariants in every unrolled state saves the solver most of its work.
         self.proved = sorted(prover.proved_properties())
         assumptions = unchecked_assumptions(model, self.queries.encoding.system, self.queries.encoding.action_steps)
         proofs = {props[index].name: assumptions.annotate(prover.proof_of(index)) for index in self.proved}
         self.progress = _BmcProgress(proofs=proofs)
-
-    def _should_stop_proving(self) -> bool:
-        now = time.perf_counter()
-        return now > self._proof_deadline or (self.deadline is not None and now > self.deadline)
 
     def run(self, max_depth: int, on_depth: Callable[[], None]) -> None:
         """Unroll until a violation is found or the executions have `max_depth` states."""
@@ -248,8 +239,8 @@ class _BmcUnroller:
         solver.push()
         self.queries.add(solver, condition)
         try:
-            if self.deadline is not None:
-                solver.set("timeout", max(1, int((self.deadline - time.perf_counter()) * 1000)))
+            if self.seconds is not None:
+                solver.set("timeout", max(1, int(self.deadline.seconds_left * 1000)))
             status = solver.check()
             if status == z3.unknown:
                 reason = unknown_reason(solver, "unknown")

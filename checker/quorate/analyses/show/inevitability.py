@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from quorate.codegen.packing.codec import is_program_counter
 from quorate.data.trace import Trace
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.execution.step_outcomes import StepPruned, StepTaken, classify_step
+from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step
 from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE
@@ -119,7 +119,7 @@ class _AvoidanceSearch:
         outcome = classify_step(self.model, step)
         if isinstance(outcome, StepTaken):
             return outcome.target
-        reason = "a bound prunes some executions" if isinstance(outcome, StepPruned) else "a step fails"
+        reason = "a bound prunes some executions" if isinstance(outcome, StepCutOff) else "a step fails"
         self.unknown = self.unknown or reason
         self.remaining = min(self.remaining, MAX_STATES_AFTER_UNKNOWN)
         return None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -270,5 +271,8 @@ def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
 def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:
     errors: list[str] = []
     with OptionalStep("the search for invariants that cannot fail did not finish", errors.append):
-        return replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
+        with suppress(KeyboardInterrupt):
+            result = replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
+        if result.vacuous is None and interrupted():
+            errors.append("the vacuity check was cut short")
     return replace(result, notes=(*result.notes, *errors))

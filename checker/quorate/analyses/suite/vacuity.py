@@ -55,6 +55,8 @@ def find_vacuous_invariants(
 
     Return None if the run was interrupted, found a violation, or has a check that cannot run.
     """
+    if interrupted():
+        return None
     if any(not outcome.has_run or outcome.error or outcome.is_unexpected_violation for outcome in outcomes):
         return None
     try:

@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from quorate.data.errors import InternalError, UsageError
-from quorate.host.interrupt import abort_if_overdue
+from quorate.host.interrupt import abort_if_overdue, call_abortably
 
 
 def _unsupported_platform_error(cause: Exception) -> UsageError:
@@ -34,6 +34,8 @@ try:
 except (ImportError, OSError) as error:
     raise _unsupported_platform_error(error) from error
 
+LONG_COMPILATION_CHARS = 100_000
+"""The size of LLVM IR from which its compilation could delay Ctrl-C noticeably."""
 OPTIMIZES = True
 """True because this back end has an optimizer, which `quick` skips."""
 
@@ -68,8 +70,12 @@ def machine_key() -> str:
 def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
     """Verify LLVM IR, optimize it unless `quick`, and compile it. Raises InternalError if the IR is not valid."""
     abort_if_overdue()
-    with _LOCK:
-        return _compile(text, quick=quick, unroll=unroll)
+
+    def compile_locked() -> bytes:
+        with _LOCK:
+            return _compile(text, quick=quick, unroll=unroll)
+
+    return compile_locked() if len(text) < LONG_COMPILATION_CHARS else call_abortably(compile_locked)
 
 
 def load(*objects: bytes) -> Callable[[str], int]:

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Sequence
 
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.execution.step_outcomes import StepPruned, classify_step
+from quorate.execution.step_outcomes import StepCutOff, classify_step
 from quorate.extensions.receipt.receipt_findings import HiddenByBound
 from quorate.language.actions import ignoring_bounds
 from quorate.language.model import Model, iter_initial_states
@@ -73,7 +73,7 @@ def _exceeded_bound(model: Model, step: Transition) -> str:
         outcome = classify_step(model, step)
     except ConditionError as error:
         return error.name
-    if not isinstance(outcome, StepPruned):
+    if not isinstance(outcome, StepCutOff):
         return ""
     return outcome.constraint or ("" if step.span is None else step.span.text())
 

@@ -13,13 +13,7 @@ from typing import Any, Generic, TypeVar
 
 from quorate.data.errors import InternalError, QuorateError
 from quorate.host import processes
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-    receive_requests,
-    report_ready,
-)
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, receive_requests, report_ready
 
 Request = TypeVar("Request")
 Response = TypeVar("Response")

@@ -542,7 +542,7 @@ def test_proofs_are_cached_and_corrupt_entry_is_ignored(tmp_path):
 def test_timed_out_proof_is_awaited_again_only_with_more_time(tmp_path, monkeypatch):
     def waits(seconds):
         timeouts = []
-        monkeypatch.setattr("quorate.host.supervision.is_readable", lambda pipe, timeout: timeouts.append(timeout))
+        monkeypatch.setattr("quorate.host.supervision.is_readable", lambda pipe, timeout, _: timeouts.append(timeout))
         prover = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
         prover.start()
         assert prover.wait_for_proofs(seconds)["not_bad"].status == "unknown"

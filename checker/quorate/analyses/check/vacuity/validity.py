@@ -8,12 +8,7 @@ from typing import TYPE_CHECKING
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
-from quorate.host.supervision import (
-    NO_MESSAGE,
-    ChildExitedError,
-    SupervisedChild,
-    report_ready,
-)
+from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, report_ready
 from quorate.smt.cache_key import solver_cache_entry
 
 if TYPE_CHECKING:
