@@ -13,6 +13,7 @@ from typing import Any
 import z3
 
 from quorate.data.errors import UsageError
+from quorate.smt.smtlib import format_script
 
 MAX_TITLE_LENGTH = 100
 _FOLDER: ContextVar[Path | None] = ContextVar("query_folder", default=None)
@@ -46,19 +47,10 @@ def save_query(title: str, formulas: Sequence[Any], hypotheses: Sequence[Any], s
     folder = query_folder()
     if folder is None:
         return
-    literals = " ".join(literal.sexpr() for literal in hypotheses)
-    command = f"(check-sat-assuming ({literals}))" if hypotheses else "(check-sat)"
-    text = f"; {title}\n{_declare_and_assert(formulas)}{command}\n".encode()
+    text = format_script(title, formulas, hypotheses).encode()
     stem = re.sub(r"\W+", "-", title, flags=re.ASCII)[:MAX_TITLE_LENGTH]
     with _reporting_errors(folder):
         (folder / f"{stem}-{hashlib.sha256(text).hexdigest()[:12]}.{status}.smt2").write_bytes(text)
-
-
-def _declare_and_assert(formulas: Sequence[Any]) -> str:
-    # A `SimpleSolver`, or any solver that has run, would print the formulas after its own rewriting.
-    printer = z3.Solver(ctx=z3.Context())
-    printer.add(*(formula.translate(printer.ctx) for formula in formulas))
-    return f"(set-logic ALL)\n{printer.sexpr()}"
 
 
 class SavingSolver:
