@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -13,6 +12,7 @@ from quorate.analyses.suite import legacy_config
 from quorate.analyses.suite.claim_tables import claims_to_tables, format_fingerprint, parse_claims, parse_fingerprint
 from quorate.analyses.suite.claims import StepCode, SuiteClaim
 from quorate.analyses.suite.config import parse_toml
+from quorate.analyses.suite.merge_conflicts import split_conflicts
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text
@@ -20,8 +20,6 @@ from quorate.host.input import read_input_text
 VERSION = 6
 FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
-CONFLICT = re.compile(r"^<{7}[^\n]*\n(.*?)(?:^\|{7}.*?)?^={7}\s*?\n(.*?)^>{7}[^\n]*\n?", re.DOTALL | re.MULTILINE)
-"""A merge conflict, with the text of each side."""
 REGENERATE_HINT = "run `quorate test --update --all` to regenerate it"
 COUNT_FIELDS = ("generated", "distinct", "depth", "terminal", "cut")
 
@@ -62,11 +60,12 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
         return Baseline()
     try:
         text = read_input_text(path)
-        if not CONFLICT.search(text):
+        sides = split_conflicts(text, path)
+        if sides is None:
             return parse_baseline(text, path)
         if not allows_conflicts:
             raise UsageError(f"{path} has an unresolved merge conflict")
-        ours, theirs = (parse_baseline(CONFLICT.sub(side, text), path) for side in (r"\1", r"\2"))
+        ours, theirs = (parse_baseline(side, path) for side in sides)
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
     conflicts = tuple(name for name, record in ours.records.items() if theirs.records.get(name, record) != record)
