@@ -154,6 +154,22 @@ def lead(self, i):
     self.role[i] = Role.LEADER
 """,
     ),
+    Entry(
+        "Q113",
+        "too much code after inlining",
+        "The compiler copies a helper for each call. Store a repeated result in a local, or use a loop.",
+        """\
+def a(m, n): return n
+def b(m, n): return m.a(m.a(m.a(m.a(m.a(m.a(m.a(m.a(m.a(m.a(n))))))))))
+def c(m, n): return m.b(m.b(m.b(m.b(m.b(m.b(m.b(m.b(m.b(m.b(n))))))))))
+def d(m, n): return m.c(m.c(m.c(m.c(m.c(m.c(m.c(m.c(m.c(m.c(n))))))))))
+def e(m, n): return m.d(m.d(m.d(m.d(m.d(m.d(m.d(m.d(m.d(m.d(n))))))))))
+@invariant
+def small(m):
+#   ^^^^^
+    return m.e(0) == 0
+""",
+    ),
 )
 
 NAME_ERRORS = (
