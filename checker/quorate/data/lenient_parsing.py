@@ -23,6 +23,11 @@ def normalize_name(text: str) -> str:
     return text if text.isascii() else unicodedata.normalize("NFKC", text)
 
 
+def normalize_if_identifier(text: str) -> str:
+    """Normalize text that may be a name, and leave a phrase, such as the message of an assertion, unchanged."""
+    return normalize_name(text) if text.isidentifier() else text
+
+
 def parse_int(value: object) -> int | None:
     """Convert a number or a string to an integer, or return None if it denotes no integer.
 

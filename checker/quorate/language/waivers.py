@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
 
+from quorate.data.lenient_parsing import normalize_if_identifier
 from quorate.language.call_graph import function_tree
 from quorate.language.members import method_function
 from quorate.language.model import Model, derive_model, user_classes
@@ -82,5 +83,5 @@ class _AssertionWaiver(ast.NodeTransformer):
 def _message(node: ast.AST) -> str | None:
     match node:
         case ast.Assert(msg=ast.Constant(str(message))):
-            return message
+            return normalize_if_identifier(message)
     return None

@@ -31,7 +31,7 @@ from quorate.analyses.suite.config_schema import (
 )
 from quorate.analyses.suite.notes import NOTE_KEYS, parse_notes
 from quorate.data.errors import UsageError, did_you_mean
-from quorate.data.lenient_parsing import ascii_hint
+from quorate.data.lenient_parsing import ascii_hint, normalize_name
 from quorate.host.input import is_piped, read_input_text
 
 SUITE_FILENAME = "quorate.toml"
@@ -144,6 +144,7 @@ def _read_checks(path: Path, ancestors: tuple[Path, ...], *, suite: Path) -> Ite
     highlight = require_list(
         path, as_list(data.get("highlight", [])), str, "highlight must be a list of property names"
     )
+    highlight = list(map(normalize_name, highlight))
     notes = parse_notes(path, data, highlight)
     origin = CheckOrigin(suite, _base_folder(path), tuple(highlight), notes, has_baseline=True)
     titles = set()

@@ -13,6 +13,7 @@ from quorate.analyses.suite.checks import PropertyCheck, SuiteCheck
 from quorate.analyses.suite.claims import rule_of
 from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
+from quorate.data.lenient_parsing import normalize_if_identifier
 from quorate.data.trace import violation_name
 from quorate.language.loading.finder import find_model
 from quorate.language.waivers import rule_names
@@ -35,7 +36,7 @@ def _find_departure(outcome: CheckOutcome) -> RuleDeparture | None:
     # A property that cannot be evaluated is an error, not a departure.
     if trace.fault is not None and trace.fault.kind != "assert":
         return None
-    rule = violation_name(trace) if trace.fault else rule_of(violation_name(trace))
+    rule = normalize_if_identifier(violation_name(trace)) if trace.fault else rule_of(violation_name(trace))
     check = outcome.check
     is_choice = rule in check.origin.notes.design_choices and rule not in check.waived
     return RuleDeparture(rule, trace) if is_choice else None

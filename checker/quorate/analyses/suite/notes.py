@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.analyses.suite.config_schema import as_list
 from quorate.data.errors import UsageError, did_you_mean
+from quorate.data.lenient_parsing import normalize_if_identifier, normalize_name
 
 NOTE_KEYS = ("titles", "assumptions", "not_checked", "design_choices", "waived")
 
@@ -31,11 +32,18 @@ def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> Su
     if not isinstance(titles, dict) or not all(map(_is_phrase, titles.values())):
         hint = 'write titles = { agreement = "Paxos agreement" }'
         raise UsageError(f"{path}: titles must map property names to nonempty strings", hint=hint)
+    titles = {normalize_name(name): title for name, title in titles.items()}
     for name in titles:
         if name not in highlight:
             hint = did_you_mean(name, highlight) or "add it to `highlight`"
             raise UsageError(f"{path}: {name} has a title, but is not highlighted", hint=hint)
-    notes = SuiteNotes(titles, **{key: _parse_phrases(path, data, key) for key in NOTE_KEYS if key != "titles"})
+    notes = SuiteNotes(
+        titles,
+        assumptions=_parse_phrases(path, data, "assumptions"),
+        not_checked=_parse_phrases(path, data, "not_checked"),
+        design_choices=tuple(map(normalize_if_identifier, _parse_phrases(path, data, "design_choices"))),
+        waived=tuple(map(normalize_if_identifier, _parse_phrases(path, data, "waived"))),
+    )
     for rule in notes.design_choices:
         if rule in highlight:
             raise UsageError(

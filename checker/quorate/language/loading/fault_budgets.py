@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.data.lenient_parsing import normalize_name
 from quorate.data.quantities import parse_count
 from quorate.language.loading.finder import find_model
 
@@ -35,7 +36,7 @@ def load_with_faults(spec: str, faults: FaultBudgets | None) -> type[Model]:
 def parse_faults(text: str) -> FaultBudgets:
     """Parse fault budgets such as `crash=1,partition=1`. Raises UsageError if the text is malformed."""
     budgets = FaultBudgets()
-    for part in text.split(","):
+    for part in normalize_name(text).split(","):
         name, _, budget = (piece.strip() for piece in part.partition("="))
         if not name or name in budgets:
             raise UsageError(f"--faults {text}: a fault name is missing or repeated", hint="write crash=1,partition=1")
