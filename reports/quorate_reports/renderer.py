@@ -6,6 +6,7 @@ The checker loads this module through an entry point; see `quorate.data.renderer
 from __future__ import annotations
 
 import base64
+import warnings
 from collections.abc import Callable, Mapping
 from functools import singledispatch
 from html import escape
@@ -160,8 +161,11 @@ def _to_mermaid(trace: Trace) -> str:
 
 
 def _to_itf(trace: Trace) -> str:
-    from quorate_reports.formats.itf import trace_to_itf_json
+    from quorate_reports.formats.itf import trace_to_itf_json, variant_warning
 
+    if (warning := variant_warning(trace)) is not None:
+        # The warning points at the caller of `Trace.save`.
+        warnings.warn(warning, stacklevel=4)
     return trace_to_itf_json(trace)
 
 

@@ -25,6 +25,7 @@ from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason
 from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
+from quorate.execution.tagged_records import tagged_record_variables
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
 from quorate.language.model import Model
@@ -99,6 +100,7 @@ class Participants:
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
         parties = tuple(self._node_name(kind.unrank(0)) for kind in self._types if kind.is_party)
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
+        trace = replace(trace, tagged_records=tagged_record_variables(self._model))
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_explanation(trace, reason, self._model, run.states)

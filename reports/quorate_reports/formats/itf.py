@@ -13,6 +13,7 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
+from quorate.execution.tagged_records import VARIANT_FIELDS
 from quorate.execution.trace_files.itf_reader import ACTION_VAR, PICKS_VAR, UNIT
 from quorate.execution.trace_files.trace_file import metadata_to_data
 from quorate_reports.text.wording import failure_label
@@ -60,6 +61,39 @@ def reject_growing_loop(trace: Trace) -> None:
 
 def trace_to_itf_json(trace: Trace) -> str:
     return json.dumps(trace_to_itf(trace), indent=2, ensure_ascii=False) + "\n"
+
+
+def variant_warning(trace: Trace, *, with_arguments: bool = True) -> str | None:
+    """Return a warning if an ITF reader would take one of the trace's records for a variant, or else None."""
+    # The values are inspected too, because older traces and computed columns are missing from `tagged_records`.
+    names = {
+        name
+        for step in trace.steps
+        for name, value in step.state.items()
+        if name in trace.tagged_records or _has_tagged_record(value)
+    }
+    arguments = [pair for step in trace.steps for pair in step.arguments.items()] if with_arguments else []
+    # The arguments of all steps are the fields of one record.
+    if {name for name, _ in arguments} == VARIANT_FIELDS or any(_has_tagged_record(value) for _, value in arguments):
+        names.add(PICKS_VAR)
+    if not names:
+        return None
+    return (
+        f"ITF readers will mistake a record in {', '.join(sorted(names))} for a variant, "
+        "because its only fields are `tag` and `value`; rename one of them"
+    )
+
+
+def _has_tagged_record(data: Data) -> bool:
+    match data:
+        case {"tag": str(), "value": dict(fields), **rest} if not rest and all(map(str.isidentifier, fields)):
+            # This is the form of a message, which is meant to be a variant.
+            return _has_tagged_record(fields)
+        case dict():
+            return set(data) == VARIANT_FIELDS or any(map(_has_tagged_record, data.values()))
+        case list():
+            return any(map(_has_tagged_record, data))
+    return False
 
 
 def _encode_state(step: StepData, index: int, argument_names: Mapping[str, None]) -> dict[str, Any]:

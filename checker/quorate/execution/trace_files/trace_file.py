@@ -63,6 +63,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
         **({"bound_counters": list(trace.bound_counters)} if trace.bound_counters else {}),
+        **({"tagged_records": list(trace.tagged_records)} if trace.tagged_records else {}),
         **({"nearest_state": dict(trace.nearest_state)} if trace.nearest_state else {}),
         **({"divergence": _divergence_to_data(trace.divergence)} if trace.divergence else {}),
     }
@@ -118,6 +119,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
         "bound_counters": read_unique_names(data, "bound_counters"),
+        "tagged_records": read_unique_names(data, "tagged_records"),
         "nearest_state": read_field(data, "nearest_state", dict, optional=True),
         "divergence": _divergence_from_data(read_field(data, "divergence", dict, optional=True)),
     }

@@ -81,6 +81,7 @@ def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
             content = _export_sql_script(trace, spec, options.faults)
         else:
             content = _export_trace(shown, view, fmt, replay)
+            _warn_about_variants(shown, view, fmt, errors)
         if options.out is None:
             page.verbatim(content.decode())
         else:
@@ -160,6 +161,14 @@ def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | No
     model_class = open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
     script: str = load_hook(EXPORT_SQL)(trace, model_class(**dict(trace.parameters)), failure_label(trace))
     return script.encode(errors="backslashreplace")
+
+
+def _warn_about_variants(trace: Trace, view: StateView, fmt: ExportFormat, errors: TextPage) -> None:
+    if fmt in ("itf", "apalache"):
+        from quorate_reports.formats.itf import variant_warning
+
+        if (warning := variant_warning(view.apply_to(trace), with_arguments=fmt == "itf")) is not None:
+            errors.line(("warning: ", WARN), printable(warning))
 
 
 def _export_trace(trace: Trace, view: StateView, fmt: ExportFormat, replay: TraceReplay | None) -> bytes:
