@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import TextIO
 
-from quorate.data.errors import QuorateError
+from quorate.data.errors import Exit, QuorateError
 from quorate.host.console import enable_ansi_escapes, is_closed_pipe
 from quorate_reports.text.styled import Segment, StyledText, segment_text
 
@@ -20,6 +20,8 @@ API_WIDTH = 80
 
 class OutputError(QuorateError):
     """A failure to write a report, for example because standard output is redirected to a full disk."""
+
+    exit_code = Exit.USAGE
 
 
 GOOD, BAD, WARN, DIM, BOLD = "bold green", "bold red", "yellow", "dim", "bold"

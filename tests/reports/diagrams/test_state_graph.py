@@ -375,7 +375,7 @@ def test_unwritable_output_file_is_reported(quorate, lights):
     Path("a").write_text("")
     for out in ("there", "a/b.json"):
         result = quorate("show", lights, "--format", "json", "-o", out)
-        assert result.code == Exit.INTERNAL
+        assert result.code == Exit.USAGE
         assert result.err.startswith("error: ")
         assert "Traceback" not in result.err
 

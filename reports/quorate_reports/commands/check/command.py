@@ -71,7 +71,7 @@ class CheckCommand:
         code = self._run_in_format(
             lambda: self._run_sweep(grid, instances) if grid.swept else self._run_single(instances[0])
         )
-        return code or (Exit.INTERNAL if self.runner.failed_to_save else Exit.HOLDS)
+        return code or (Exit.USAGE if self.runner.failed_to_save else Exit.HOLDS)
 
     def _run_in_format(self, check: Callable[[], int]) -> int:
         """Call `check` and write its report in the format that `--format` selects."""

@@ -192,7 +192,7 @@ class ProveCommand:
             "--engine induction": self._run_induction,
         }
         code = runners[self.mode](instance, reproduce)
-        return code or (Exit.INTERNAL if self.failed_to_save else Exit.HOLDS)
+        return code or (Exit.USAGE if self.failed_to_save else Exit.HOLDS)
 
     # -- modes
 

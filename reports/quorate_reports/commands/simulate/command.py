@@ -129,7 +129,7 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
         if options.verbose:
             page.blank()
             write_details(page, result, reproduce=reproduce)
-    return result.exit_code or (Exit.INTERNAL if failure else Exit.HOLDS)
+    return result.exit_code or (Exit.USAGE if failure else Exit.HOLDS)
 
 
 def suggest_next_steps(result: CheckResult, options: SimulateOptions, files: Sequence[Path]) -> list[SuggestedCommand]:

@@ -131,7 +131,7 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
         files, failure = try_save_traces(traces, out_dir, reproduce, trace_source(options.model, options.faults), model)
         if failure is not None:
             errors.line(("error: ", BAD), failure, wraps=False)
-            code = code or Exit.INTERNAL
+            code = code or Exit.USAGE
         elif not as_json:
             write_saved_files(page, files)
     if not as_json:
