@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError, UsageError
 from quorate.host import cgroups
 from quorate.host.deadline import clear_deadline
+from quorate.host.memory_errors import as_memory_error
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -231,7 +232,7 @@ def _forward_errors(pipe: Connection) -> Iterator[None]:
 
             frame = traceback.extract_tb(error.__traceback__)[-1]
             message = f"{type(error).__name__}: {error} ({frame.name}, line {frame.lineno})"
-            error = InternalError(message, hint=BUG_REPORT_HINT)
+            error = as_memory_error(error) or InternalError(message, hint=BUG_REPORT_HINT)
         # The parent may have closed the pipe, which may even be the cause of the error.
         with suppress(OSError):
             pipe.send(error)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate.data.errors import Exit, InternalError, LoadError, QuorateError
+from quorate.data.errors import InternalError, LoadError, QuorateError, StoppedError
+from quorate.host.memory_errors import as_memory_error
 from quorate_reports.formats.check_json import error_to_data
 from quorate_reports.text.console import BAD, OutputError, TextPage
 from quorate_reports.text.diagnostics import write_diagnostics
@@ -48,22 +50,17 @@ def run_reporting_errors(
     except KeyboardInterrupt:
         failure = StoppedError("interrupted")
         errors.line(failure.message)
-    except MemoryError:
-        failure = StoppedError("out of memory")
-        write_error(errors, failure)
     except Exception as error:  # noqa: BLE001 - the last resort, so that no traceback is printed
-        failure = _report_internal_error(error, errors, folder)
+        if (shortage := _as_resource_error(error)) is None:
+            failure = _report_internal_error(error, errors, folder)
+        else:
+            failure = shortage
+            write_error(errors, failure)
     if is_json or formatter is not None:
         with contextlib.suppress(OutputError):
             page.verbatim(json.dumps(error_to_data(failure), indent=2) if formatter is None else formatter(failure))
             page.flush()
     return int(failure.exit_code)
-
-
-class StoppedError(QuorateError):
-    """An error for a command that Ctrl-C or a lack of memory stopped before it had a result."""
-
-    exit_code = Exit.INCONCLUSIVE
 
 
 def write_error(page: TextPage, error: QuorateError) -> None:
@@ -72,6 +69,13 @@ def write_error(page: TextPage, error: QuorateError) -> None:
         write_diagnostics(page, error.diagnostics)
     if error.hint:
         page.line(f"help: {printable(error.hint)}", indent=2, wraps=False)
+
+
+def _as_resource_error(error: Exception) -> QuorateError | None:
+    """Return the error to report for a full disk or a lack of memory, or None for any other cause."""
+    if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG):
+        return OutputError(f"cannot write {error.filename or 'the output'}: {error.strerror}")
+    return as_memory_error(error)
 
 
 def _report_internal_error(error: Exception, page: TextPage, folder: Path | None) -> InternalError:

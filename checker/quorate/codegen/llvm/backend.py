@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 from quorate.data.errors import InternalError, UsageError
 from quorate.host.interrupt import abort_if_overdue, call_abortably
+from quorate.host.memory_errors import as_memory_error, require_memory
 
 
 def _unsupported_platform_error(cause: Exception) -> UsageError:
@@ -32,10 +33,12 @@ try:
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
 except (ImportError, OSError) as error:
-    raise _unsupported_platform_error(error) from error
+    raise as_memory_error(error) or _unsupported_platform_error(error) from error
 
 LONG_COMPILATION_CHARS = 100_000
 """The size of LLVM IR from which its compilation could delay Ctrl-C noticeably."""
+MIN_FREE_BYTES = 8 << 20
+"""The memory that compiling a small module needs. LLVM aborts the process if an allocation fails."""
 OPTIMIZES = True
 """True because this back end has an optimizer, which `quick` skips."""
 
@@ -70,6 +73,7 @@ def machine_key() -> str:
 def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
     """Verify LLVM IR, optimize it unless `quick`, and compile it. Raises InternalError if the IR is not valid."""
     abort_if_overdue()
+    require_memory(MIN_FREE_BYTES)
 
     def compile_locked() -> bytes:
         with _LOCK:
@@ -142,7 +146,7 @@ def _require_executable_memory() -> None:
     try:
         llvm.check_jit_execution()
     except OSError as error:
-        raise UsageError(
+        raise as_memory_error(error) or UsageError(
             "this system denies executable memory, which Quorate needs to run compiled models",
             hint="allow it: MemoryDenyWriteExecute=no for a systemd service, the execmem boolean for SELinux",
         ) from error

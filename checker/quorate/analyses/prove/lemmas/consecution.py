@@ -14,6 +14,7 @@ from quorate.analyses.prove.lemmas.work_budget import ENCODE_RATE, FINITE_RATE, 
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.language.types import NodeType, Type
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.encoding import ModelEncoding
 from quorate.smt.solving import check_sat
 from quorate.smt.statements import evaluate_property
@@ -36,7 +37,7 @@ class ConsecutionChecker:
 
     def __init__(self, compiled: CompiledVocabulary, properties: Sequence[Property], budget: WorkBudget) -> None:
         self.compiled, self.vocabulary, self.budget = compiled, compiled.vocabulary, budget
-        self.context = z3.Context()
+        self.context = new_z3_context()
         self.encoding = ModelEncoding(compiled.build, properties)
         self.action_names = [action.name for action in self.encoding.system.actions]
         self.states = before, after = self.encoding.pre_state, self.encoding.fresh_state("next")

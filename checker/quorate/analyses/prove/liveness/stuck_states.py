@@ -19,6 +19,7 @@ from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.language.properties.base import Property
 from quorate.language.state import State
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.encoding import ModelEncoding
 from quorate.smt.solving import check_sat
 from quorate.smt.statements import evaluate_property
@@ -53,7 +54,7 @@ class StuckStateFinder:
     def find(self, invariants: Sequence[Property]) -> State | None:
         """Return a stuck state that satisfies the `invariants`, or None if z3 finds none."""
         # A fresh context makes z3's search independent of earlier queries.
-        context = z3.Context()
+        context = new_z3_context()
         solver = z3.Solver(ctx=context)
         solver.set("rlimit", STUCK_STATE_RLIMIT)
         solver.add(to_z3_bool(and_(self._is_stuck, *map(self._holds, invariants))).translate(context))

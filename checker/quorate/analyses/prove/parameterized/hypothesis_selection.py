@@ -11,6 +11,7 @@ import z3
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.language.properties.base import Property
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.encoding import ModelEncoding
 from quorate.smt.terms import and_, implies, not_, to_z3_bool
 
@@ -47,7 +48,7 @@ class HypothesisSelector:
         violated = not_(encoding.encode_property(goal, step.after, before.values))
         labeled = (implies(z3.Bool(str(number)), encoding.property_terms[number]) for number in hypotheses)
         # A fresh context makes z3's search independent of earlier queries.
-        ctx = z3.Context()
+        ctx = new_z3_context()
         solver = z3.SolverFor("QF_FD", ctx=ctx)
         solver.set("rlimit", SELECTION_RLIMIT)
         solver.add(

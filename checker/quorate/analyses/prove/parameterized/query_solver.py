@@ -25,6 +25,7 @@ from quorate.data.proof_results import PossibleFailure
 from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp, StepLimitReached
 from quorate.host.memory import keep_freed_memory
 from quorate.language.properties.base import Property
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
 from quorate.smt.values import CannotEncode
@@ -329,7 +330,7 @@ class ParameterizedSolver(ModelFormulas):
         """
         rlimit = solver_limit(share * self._nominal_seconds(query) * RLIMIT_PER_SECOND / (10 if quick else 1))
         # A fresh context makes z3's search independent of earlier queries.
-        names, context = self.theory.model_symbols(claims), z3.Context()
+        names, context = self.theory.model_symbols(claims), new_z3_context()
         related = {number: claim for number, claim in assumed.items() if self.theory.model_symbols([claim]) <= names}
         used_before = self.rlimit_used
         for ematching in (True,) if quick else query.strategies:

@@ -20,6 +20,7 @@ from quorate.analyses.prove.parameterized.parametric_model import (
 from quorate.analyses.prove.parameterized.values import find_symbols
 from quorate.language.params import BinaryExpression, Expression, Param, evaluate_constant
 from quorate.language.types import IntType, NodeType, Type
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.query_files import save_query
 from quorate.smt.terms import BoolTerm, IntTerm, apply_operator, int_lt, not_, or_, to_z3_bool
 from quorate.smt.type_encodings import int_bounds
@@ -123,7 +124,7 @@ def is_satisfiable(formulas: Sequence[BoolTerm]) -> bool:
 
 
 def _solve(formulas: Sequence[BoolTerm]) -> z3.CheckSatResult:
-    context = z3.Context()
+    context = new_z3_context()
     solver = z3.Solver(ctx=context)
     solver.set("rlimit", ARITHMETIC_RLIMIT)
     asserted = [to_z3_bool(formula).translate(context) for formula in formulas]

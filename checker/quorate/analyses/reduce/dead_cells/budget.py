@@ -12,6 +12,7 @@ from typing import Any
 import z3
 
 from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.terms import BoolTerm, and_, to_z3_bool
 
 EVALUATION_COST = 100
@@ -39,7 +40,7 @@ class SolverBudget:
     def __init__(self, units: int, deadline: Deadline) -> None:
         self.remaining = units
         self.deadline = deadline
-        self.context = z3.Context()
+        self.context = new_z3_context()
         self._floor = 0
         self.turn = math.inf
         """The units that remain of the current turn."""

@@ -7,6 +7,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.terms import BoolTerm, to_z3_bool
 
 RLIMIT = 3_000_000
@@ -16,7 +17,7 @@ RLIMIT = 3_000_000
 def find_model(formula: BoolTerm) -> tuple[Any | None, int]:
     """Return a z3 model of the formula or None, and the resources used. Raises SampleUndecided at the limit."""
     # A fresh context makes z3's search independent of earlier queries.
-    context = z3.Context()
+    context = new_z3_context()
     solver = z3.SolverFor("QF_FD", ctx=context)
     # z3 would swallow Ctrl-C, and its limit ends the query soon enough.
     solver.set(rlimit=RLIMIT, ctrl_c=False)
