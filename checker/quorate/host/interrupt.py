@@ -12,7 +12,7 @@ from typing import Any, Self, TypeVar
 
 T = TypeVar("T")
 NATIVE_THREAD = "quorate-native-call"
-GRACE_SECONDS = 0.5
+GRACE_SECONDS = 0.3
 """How long compilation goes on after Ctrl-C. A small model then still gets a report."""
 
 

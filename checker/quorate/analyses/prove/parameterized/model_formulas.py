@@ -25,6 +25,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import Diagnostic, Span
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
 from quorate.smt.encoding import unsupported_diagnostic
@@ -95,6 +96,7 @@ class ModelFormulas:
 
     def encode_property(self, goal: int, state: list[Value], old: list[Value] | None = None) -> BoolTerm:
         """Encode that a property evaluates to true in `state` without failing. `old` is the state before the step."""
+        abort_if_overdue()
         evaluator = ParameterizedEvaluator(self.theory, self.system, [state, state if old is None else old])
         value = evaluator.evaluate(self.system.properties[goal].condition)
         return and_(value, *(not_(fails) for _, fails in evaluator.faults))
@@ -108,6 +110,7 @@ class ModelFormulas:
     def transition(self, action: int) -> ParameterizedStep:
         """Return the cached transition of an action from the symbolic state `before`."""
         if action not in self._steps:
+            abort_if_overdue()
             self._steps[action] = encode_action(self.theory, self.system, action, self.before, self.network_limits)
         return self._steps[action]
 

@@ -7,6 +7,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
+from quorate.host.interrupt import call_abortably
 from quorate.smt.contexts import new_z3_context
 from quorate.smt.terms import BoolTerm, to_z3_bool
 
@@ -19,10 +20,10 @@ def find_model(formula: BoolTerm) -> tuple[Any | None, int]:
     # A fresh context makes z3's search independent of earlier queries.
     context = new_z3_context()
     solver = z3.SolverFor("QF_FD", ctx=context)
-    # z3 would swallow Ctrl-C, and its limit ends the query soon enough.
+    # z3 would swallow Ctrl-C. An abandoned query shares its context with nothing.
     solver.set(rlimit=RLIMIT, ctrl_c=False)
     solver.add(to_z3_bool(formula).translate(context))
-    answer = solver.check()
+    answer = call_abortably(solver.check)
     if answer == z3.unknown:
         raise SampleUndecided(solver.reason_unknown())
     work = solver.statistics().get_key_value("rlimit count")

@@ -1,0 +1,96 @@
+"""Ctrl-C and time limits end every phase, and a result names the steps that were cut short."""
+
+import signal
+import threading
+
+import pytest
+
+from quorate import Int, Model, action, check, invariant
+from quorate.compiler.build import ModelBuild
+from quorate.host import interrupt, pool
+from quorate.host.deadline import Deadline
+from quorate.host.interrupt import DeferredInterrupt, call_abortably, is_in_native_call
+from quorate.language.interpreter import Interpreter
+from quorate_reports.commands.check.next_commands import MAX_EXAMPLE_CHOICES, _example_first_step
+
+
+class Wide(Model):
+    x = Int(0, 999, init=0)
+
+    @action(value=Int(0, 999))
+    def put(self, value):
+        self.x = value
+
+    @invariant
+    def natural(self):
+        return self.x >= 0
+
+
+@pytest.fixture(autouse=True)
+def without_grace(monkeypatch):
+    monkeypatch.setattr(interrupt, "GRACE_SECONDS", 0)
+    monkeypatch.setattr(pool, "GRACE_SECONDS", 0)
+
+
+def test_a_phase_never_outlasts_its_parent():
+    now = [0.0]
+    total = Deadline(10, clock=lambda: now[0])
+    phases = total.within(2), total.share(0.5), total.within(99)
+    now[0] = 5
+    assert [phase.is_over() for phase in phases] == [True, True, False]
+    assert phases[2].seconds_left == 5
+    assert Deadline().share(0.5).remaining is None
+    assert Deadline(interrupted=lambda: True).within(99).is_over()
+
+
+def test_ctrl_c_aborts_a_compilation():
+    with DeferredInterrupt(may_abort=True):
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt):
+            ModelBuild(Wide()).system()
+
+
+def test_a_phase_that_has_noticed_ctrl_c_can_still_compile():
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        signal.raise_signal(signal.SIGINT)
+        assert interrupted()
+        assert ModelBuild(Wide()).system().actions
+
+
+def test_ctrl_c_abandons_a_native_call():
+    release = threading.Event()
+    with DeferredInterrupt(may_abort=True):
+        assert call_abortably(lambda: 7) == 7
+        with pytest.raises(ZeroDivisionError):
+            call_abortably(lambda: 1 // 0)
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt):
+            call_abortably(release.wait)
+    assert is_in_native_call()
+    [thread] = (thread for thread in threading.enumerate() if thread.name == interrupt.NATIVE_THREAD)
+    release.set()
+    thread.join()
+
+
+@pytest.mark.slow
+def test_a_job_that_ignores_the_interrupt_is_killed():
+    def work(job, interrupted, report):
+        report("started")
+        threading.Event().wait()
+
+    started = []
+    results = pool.run_jobs(work, ["job"], 1, lambda: bool(started), lambda *progress: started.append(progress))
+    assert list(results) == [("job", None)]
+
+
+def test_an_interrupted_check_names_the_steps_that_it_omits(tmp_path):
+    result = check(Wide, z3_time=60, interrupted=lambda: True, cache_dir=tmp_path)
+    assert result.cut_short == ("the background proofs", "the vacuity check")
+    assert "Cut short: the background proofs and the vacuity check" in str(result)
+
+
+def test_the_hint_after_a_stopped_search_tries_few_steps(monkeypatch):
+    attempts = []
+    monkeypatch.setattr(Interpreter, "run_action", lambda *arguments: attempts.append(arguments))
+    assert _example_first_step(Wide(), has_states=True) == "put"
+    assert len(attempts) == MAX_EXAMPLE_CHOICES
