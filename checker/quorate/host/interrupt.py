@@ -27,6 +27,7 @@ class DeferredInterrupt:
 
     def __init__(self, *, may_abort: bool = False) -> None:
         self.may_abort = may_abort
+        self.has_result = False
         self.abort_at: float | None = None
         self.pressed = False
         self._previous_handler: Any = None
@@ -95,7 +96,18 @@ def is_in_native_call() -> bool:
     return any(thread.name == NATIVE_THREAD for thread in threading.enumerate())
 
 
+def allow_abort(*, allowed: bool) -> None:
+    """Turn aborting off once there is a result to lose, and on again where `KeyboardInterrupt` is caught."""
+    if (interrupt := _active_interrupt()) is not None:
+        interrupt.has_result = not allowed
+
+
 def _aborting_interrupt() -> DeferredInterrupt | None:
+    interrupt = _active_interrupt()
+    return interrupt if interrupt is not None and interrupt.may_abort and not interrupt.has_result else None
+
+
+def _active_interrupt() -> DeferredInterrupt | None:
     interrupt = getattr(signal.getsignal(signal.SIGINT), "__self__", None)
     is_main = threading.current_thread() is threading.main_thread()
-    return interrupt if is_main and isinstance(interrupt, DeferredInterrupt) and interrupt.may_abort else None
+    return interrupt if is_main and isinstance(interrupt, DeferredInterrupt) else None

@@ -13,6 +13,7 @@ from unicodedata import normalize
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.console import use_utf8_when_redirected
+from quorate.host.interrupt import allow_abort
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_deprecated
 from quorate_reports.cli.error_handling import run_reporting_errors
@@ -21,6 +22,8 @@ from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.version import __version__
 
 HELP_FLAGS = ("-h", "--help")
+ABORTABLE_COMMANDS = ("check", "prove", "test")
+"""The commands that protect their results with `allow_abort`, so that Ctrl-C may end their compilation."""
 
 
 def run(
@@ -83,6 +86,7 @@ def _dispatch(
 
         write_command_help(page, name, command)
         return 0
+    allow_abort(allowed=name in ABORTABLE_COMMANDS)
     module, options_class = command.load()
     before_user_code()
     wants_schema = _flag_value(rest, "--format") == "schema"

@@ -94,3 +94,10 @@ def test_the_hint_after_a_stopped_search_tries_few_steps(monkeypatch):
     monkeypatch.setattr(Interpreter, "run_action", lambda *arguments: attempts.append(arguments))
     assert _example_first_step(Wide(), has_states=True) == "put"
     assert len(attempts) == MAX_EXAMPLE_CHOICES
+
+
+def test_ctrl_c_after_a_search_does_not_discard_its_result():
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        check(Wide, max_depth=1, interrupted=interrupted)
+        signal.raise_signal(signal.SIGINT)
+        assert ModelBuild(Wide()).system().actions

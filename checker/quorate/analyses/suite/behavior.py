@@ -170,7 +170,7 @@ def compare_steps(
     _, states = search_size(outcome)
     if states > MAX_COMPARED_STATES:
         raise UsageError(f"{states:,} states are too many")
-    if deadline.is_expired:
+    if deadline.seconds_left <= 0:
         raise UsageError("out of time")
     old = previous.of(outcome.check).load()
     new = outcome.check.load_instance()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -32,7 +31,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
-from quorate.host.interrupt import DeferredInterrupt, stop_signal
+from quorate.host.interrupt import DeferredInterrupt, allow_abort, stop_signal
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
 
@@ -224,6 +223,7 @@ class _SelectedRun:
         self.observer.on_start(checks)
         try:
             for outcome in run_checks(ordered, workers, self._should_stop, self.observer.on_progress, self.cache):
+                allow_abort(allowed=False)
                 by_name[outcome.check.origin.suite, outcome.check.name] = self._finish(outcome)
         finally:
             self.observer.on_checks_done()
@@ -271,8 +271,7 @@ def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
 def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:
     errors: list[str] = []
     with OptionalStep("the search for invariants that cannot fail did not finish", errors.append):
-        with suppress(KeyboardInterrupt):
-            result = replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
+        result = replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
         if result.vacuous is None and interrupted():
             errors.append("the vacuity check was cut short")
     return replace(result, notes=(*result.notes, *errors))

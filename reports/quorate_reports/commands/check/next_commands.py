@@ -16,6 +16,7 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
 from quorate.host import shell
 from quorate.host.deadline import Deadline
+from quorate.host.interrupt import allow_abort
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data
@@ -81,16 +82,25 @@ def suggest_reduce(
     cause = result.verdict.cause if isinstance(result.verdict, Inconclusive) else None
     is_long = result.seconds.explore >= LONG_SEARCH_SECONDS
     is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
-    if is_excluded or result.trace is not None or not (is_long or cause in ("states", "time", "memory", "interrupted")):
+    if is_excluded or result.trace is not None or not (is_long or cause in ("states", "time", "memory")):
+        return []
+    if cause == "interrupted" or (interrupted is not None and interrupted()):
+        # The analysis takes seconds on a large model.
         return []
     from quorate.analyses.reduce.group_search import MIN_STATES_TO_SWEEP
     from quorate.analyses.reduce.opportunity import reducible_properties
 
     build = ModelBuild(model).with_selected_lemmas(options.only or None)
     selected, deadline = select_properties(build.model, options.only or None), None
-    if result.states.distinct >= MIN_STATES_TO_SWEEP and cause not in ("interrupted", "time") and not options.no_z3:
+    if result.states.distinct >= MIN_STATES_TO_SWEEP and cause != "time" and not options.no_z3:
         deadline = Deadline(DEAD_CELL_SECONDS, interrupted or (lambda: False), time.process_time)
-    reducible = reducible_properties(build, selected, deadline)
+    allow_abort(allowed=True)
+    try:
+        reducible = reducible_properties(build, selected, deadline)
+    except KeyboardInterrupt:
+        return []
+    finally:
+        allow_abort(allowed=False)
     if all(prop.kind == "reachable" for prop in reducible):
         return []
     if reducible != selected:
