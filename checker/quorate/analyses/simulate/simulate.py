@@ -110,7 +110,9 @@ def simulate(
             stopped = None
             if not search.is_fully_expanded:
                 stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=stop()))
-            result = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir).build(
+            builder = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir)
+            builder.with_advice = not stop()
+            result = builder.build(
                 Seconds(0.0, 0.0, compiled - started + search.compile_seconds, stats.seconds), deadlock=deadlock
             )
             states = States(search.generated, 0, 0, stats.longest + 1, search.stats.terminal, result.states.cut)
