@@ -23,7 +23,7 @@ from quorate_reports.text.version import __version__
 
 HELP_FLAGS = ("-h", "--help")
 ABORTABLE_COMMANDS = ("check", "prove", "test")
-"""The commands that protect their results with `allow_abort`, so that Ctrl-C may end their compilation."""
+"""The commands in which Ctrl-C may end compilation. The others report partial results that it would discard."""
 
 
 def run(

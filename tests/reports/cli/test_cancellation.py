@@ -5,8 +5,11 @@ import threading
 
 import pytest
 
-from quorate import Int, Model, action, check, invariant
+from quorate import Int, Model, action, check, init, invariant, prove, run_suite
+from quorate.analyses.prove import session
+from quorate.analyses.suite.run import SuiteObserver
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import Exit, StoppedError
 from quorate.host import interrupt, pool
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt, call_abortably, is_in_native_call
@@ -101,3 +104,39 @@ def test_ctrl_c_after_a_search_does_not_discard_its_result():
         check(Wide, max_depth=1, interrupted=interrupted)
         signal.raise_signal(signal.SIGINT)
         assert ModelBuild(Wide()).system().actions
+
+
+class Idle(Model):
+    x = Int(0, 3, init=...)
+
+    @init(value=Int(0, 1))
+    def start(self, value):
+        self.x = value
+
+    @action()
+    def stay(self):
+        self.x = self.x
+
+    @invariant
+    def small(self):
+        return self.x < 2
+
+
+@pytest.mark.slow
+def test_a_vacuous_proof_does_not_pass_if_its_vacuity_check_is_cut_short(monkeypatch):
+    assert prove(Idle, workers=1).exit_code == Exit.VACUOUS
+    original = session._vacuity_reason
+    monkeypatch.setattr(session, "_vacuity_reason", lambda model, states, _: original(model, states, lambda: True))
+    result = prove(Idle, workers=1)
+    assert result.exit_code == Exit.INCONCLUSIVE
+    assert "vacuity check" in str(result)
+
+
+@pytest.mark.slow
+def test_an_interrupted_run_writes_no_baseline(tmp_path, monkeypatch):
+    finished = []
+    monkeypatch.setattr(SuiteObserver, "on_checks_done", lambda observer: finished.append(observer))
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "two-phase-commit"\n')
+    with pytest.raises(StoppedError):
+        run_suite(tmp_path, update=True, workers=1, interrupted=lambda: bool(finished))
+    assert not (tmp_path / "quorate.lock").exists()

@@ -26,7 +26,7 @@ from quorate.analyses.suite.runner import CheckResources, run_check
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
-from quorate.data.errors import Exit, LoadError, NothingCheckedError, join_names
+from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedError, join_names
 from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
@@ -128,6 +128,9 @@ def run_suite(
             is_partial=bool(patterns) and len(checks) < sum(len(suite.checks) for suite in suites),
             notes=(*_warnings(outcomes), *adviser.notes, *hunter.notes),
         )
+        if update and result.answer is SuiteAnswer.VERIFIED and stopped():
+            # An interrupt can cut short a part of a passing check, and then overstate its claims.
+            raise StoppedError("interrupted, so the baseline was not updated")
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
             result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
@@ -272,6 +275,6 @@ def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool
     errors: list[str] = []
     with OptionalStep("the search for invariants that cannot fail did not finish", errors.append):
         result = replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
-        if result.vacuous is None and interrupted():
+        if result.vacuous is None and result.answer is not SuiteAnswer.BROKEN and interrupted():
             errors.append("the vacuity check was cut short")
     return replace(result, notes=(*result.notes, *errors))

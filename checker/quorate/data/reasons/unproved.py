@@ -22,6 +22,10 @@ class StepLimitReached(Fieldless):
     """A query that used up z3's resource limit, which unlike a time limit is the same on every machine."""
 
 
+class VacuityUndecided(Fieldless):
+    """A proof that was stopped before any step was seen to leave the initial states."""
+
+
 class BackgroundProofTimedOut(Fieldless):
     """A proof that ran concurrently with a search and did not finish in time."""
 
@@ -110,6 +114,7 @@ UnprovedReason: TypeAlias = (
     | QueryTimedOut
     | StepLimitReached
     | BackgroundProofTimedOut
+    | VacuityUndecided
     | SolverDied
     | SolverGaveUp
     | NotEncodable
@@ -137,6 +142,8 @@ def describe_reason(reason: UnprovedReason) -> str:
             return "a solver query timed out"
         case StepLimitReached():
             return "z3 reached its step limit, which --query-time raises"
+        case VacuityUndecided():
+            return "the vacuity check was cut short, and had found no step that leaves an initial state"
         case BackgroundProofTimedOut():
             return "the proof timed out"
         case SolverDied():

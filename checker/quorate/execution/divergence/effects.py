@@ -11,7 +11,7 @@ from quorate.execution.causes.cells import StateCell, variable_cell
 from quorate.execution.causes.value_lines import cell_name, cells_along
 from quorate.execution.expression_values import show_value
 from quorate.language.state import State, Transition, value_to_data
-from quorate.language.types import SeqValue
+from quorate.language.types import MessageType, SeqValue
 
 MAX_NAMED_EFFECTS = 2
 MAX_PHRASE_CHARS = 140
@@ -54,7 +54,8 @@ def _compare_cells(start: StateCell, old: StateCell, new: StateCell) -> Iterator
         return
     is_short = max(len(show_value(old.value)), len(show_value(new.value))) <= MAX_VALUE_CHARS
     keys = [child.path for child in new.children()]
-    if keys and keys == [child.path for child in old.children()] and not (is_short and isinstance(new.value, SeqValue)):
+    is_alike = keys and keys == [child.path for child in old.children()] and _variant(old) == _variant(new)
+    if is_alike and not (is_short and isinstance(new.value, SeqValue)):
         for before, after in zip(old.children(), new.children(), strict=True):
             yield from _compare_cells(start, before, after)
         return
@@ -67,6 +68,10 @@ def _compare_cells(start: StateCell, old: StateCell, new: StateCell) -> Iterator
         yield _assignment(f"len({name})", *(str(len(value)) for value in values))._replace(cell=new.path)
     else:
         yield EffectDifference(f"ends with one value in {name}", "ended with another", "with another", new.path)
+
+
+def _variant(cell: StateCell) -> str | None:
+    return cell.value._type.name if isinstance(cell.value._type, MessageType) else None
 
 
 def _assignment(name: str, initial: str, old: str, new: str) -> EffectDifference:

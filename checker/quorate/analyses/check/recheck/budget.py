@@ -30,6 +30,7 @@ class RecheckBudget:
     def __init__(self, units: int, deadline: Deadline) -> None:
         self.remaining = units
         self.deadline = deadline
+        self.is_cut_short = False
         self._next_poll = units
         self._cpu_limit = time.process_time() + units * MAX_SECONDS_PER_UNIT
 
@@ -48,6 +49,7 @@ class RecheckBudget:
         try:
             self.deadline.check()
         except (DeadlineExceeded, KeyboardInterrupt):
+            self.is_cut_short = True
             raise OutOfWork from None
 
     def require(self, units: float) -> None:

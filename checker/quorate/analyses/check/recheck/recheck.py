@@ -50,8 +50,9 @@ def recheck(
             if counted != "a part":
                 _confirm_safety(space, claimed, result, counted)
             _confirm_liveness(space, [prop for prop in claimed if prop.is_temporal], result)
-    except (OutOfWork, DeadlineExceeded):
-        return Recheck(is_complete=False, seconds=time.perf_counter() - start)
+    except (OutOfWork, DeadlineExceeded) as stop:
+        is_cut_short = budget.is_cut_short or isinstance(stop, DeadlineExceeded)
+        return Recheck(is_complete=False, seconds=time.perf_counter() - start, is_cut_short=is_cut_short)
     except ConditionError as error:
         _disagree(error.message)
     return Recheck(is_complete=True, seconds=time.perf_counter() - start)
