@@ -233,10 +233,11 @@ def test_a_failing_step_shows_the_values_that_it_reads():
 
 
 @pytest.mark.slow
-def test_votes_are_blamed_where_the_deciding_messages_are_sent():
+def test_deciding_messages_are_blamed_instead_of_the_values_written_with_them():
     trace = check(IgnoresVotes, z3_time=0).verdict.trace
-    rows = build_diagram(trace, build_view(trace)).rows
-    blamed = [n for n, row in enumerate(rows) if any(value.is_blamed for lane in row.lane_values for value in lane)]
+    diagram = build_diagram(trace, build_view(trace))
+    assert not any(value.is_blamed for row in diagram.rows for lane in row.lane_values for value in lane)
+    blamed = [arrow.start for arrow in diagram.arrows if arrow.is_blamed]
     assert blamed == [n for n, step in enumerate(trace.steps) if step.action == "accept"]
     assert len(blamed) == 4
 

@@ -47,14 +47,14 @@ def test_watch_reruns_after_each_edit(answer):
     assert "✓ small holds" in answer()
     # Edit a file that the model imports.
     Path("limits.py").write_text("MOST = 2")
-    assert "m.x <= MOST" in answer()
+    assert "x <= MOST  is false" in answer()
     # Imported files stay watched while the model is half written and fails to load.
     Path("counter.py").write_text(MODEL[:-20])
     answer()
     Path("limits.py").write_text("MOST = 1")
     answer()
     Path("counter.py").write_text(MODEL.replace("<= MOST", "< MOST"))
-    assert "m.x < MOST" in answer()
+    assert "x < MOST  is false" in answer()
 
 
 def test_watch_rejects_json_format(quorate, models):
