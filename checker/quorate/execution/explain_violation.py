@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
 from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
-from quorate.execution.causes.cells import ValueCell, variable_cell
+from quorate.execution.causes.cells import TypedCell, variable_cell
 from quorate.execution.causes.conditions import Bindings, condition_lines, format_bindings
 from quorate.execution.causes.deciding_cells import CorrectionSearch
 from quorate.execution.causes.value_lines import ValueLine, cells_along, value_lines
@@ -83,7 +83,7 @@ class _ViolatingStates:
     def _projection(self, state: State) -> tuple[object, ...]:
         return tuple(state[name] for name in self._names)
 
-    def _variable_at(self, name: str, step: int) -> ValueCell:
+    def _variable_at(self, name: str, step: int) -> TypedCell:
         return variable_cell(name, self._kinds[name], self._states[step][name])
 
     def deciding_cells(self) -> list[StatePath]:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any
 
-from quorate.execution.causes.cells import CellEdit, ValueCell, edits_toward, variable_cell
+from quorate.execution.causes.cells import CellEdit, TypedCell, edits_toward, variable_cell
 from quorate.language.types import (
     IntType,
     MapValue,
@@ -27,13 +27,13 @@ builtin, as in `sum(range(2**n))`, whose work cannot be limited."""
 class ValuePool:
     """The values of each type that occur in some variables, in order of first occurrence."""
 
-    def __init__(self, variables: Iterable[ValueCell]) -> None:
+    def __init__(self, variables: Iterable[TypedCell]) -> None:
         self._seen: dict[Type, dict[Any, None]] = {}
         self._integers: dict[int, None] = {}
         for variable in dict.fromkeys(variables):
             self._collect(variable)
 
-    def _collect(self, root: ValueCell) -> None:
+    def _collect(self, root: TypedCell) -> None:
         for cell in root.walk():
             if cell.value is None:
                 continue
@@ -61,7 +61,7 @@ class ValuePool:
             values += islice(kind.values(), 1)
         return list(dict.fromkeys(values))
 
-    def single_edits(self, cell: ValueCell) -> Iterator[CellEdit]:
+    def single_edits(self, cell: TypedCell) -> Iterator[CellEdit]:
         """Yield the edits of a cell itself, without those of its components."""
         value = cell.value
         if cell.has_members:
@@ -86,5 +86,5 @@ def _payload(kind: Type) -> Type:
     return kind.of if isinstance(kind, OptionType) else kind
 
 
-def _element_type(cell: ValueCell) -> Type:
+def _element_type(cell: TypedCell) -> Type:
     return cell.kind.union if isinstance(cell.kind, NetworkType) else _payload(cell.kind).parts[0]

@@ -20,7 +20,7 @@ from quorate.language.types import (
 Operation = Literal["set", "add", "remove", "append", "pop"]
 
 
-class ValueCell(NamedTuple):
+class TypedCell(NamedTuple):
     """A variable or a component of one, in the old (0) or new (1) state of a step, or in the only state (0).
 
     `keys` start with the variable's name. Cells that differ only in map keys and indices have the same `column`.
@@ -51,28 +51,28 @@ class ValueCell(NamedTuple):
             return [message for queue in self.value._items for message in queue]
         return list(self.value)
 
-    def children(self) -> Iterator[ValueCell]:
+    def children(self) -> Iterator[TypedCell]:
         """Yield the entries of a map, the elements of a sequence or the fields of a record."""
         value = self.value
         if self.has_members:
             return
         if isinstance(value, RecordValue):
             for (name, kind), item in zip(value._type.fields.items(), value._items, strict=True):
-                yield ValueCell(self.side, (*self.keys, name), (*self.column, name), kind, item)
+                yield TypedCell(self.side, (*self.keys, name), (*self.column, name), kind, item)
         elif isinstance(value, MapValue | SeqValue):
             keys = value if isinstance(value, MapValue) else range(len(value))
             for key, item in zip(keys, value._items, strict=True):
-                yield ValueCell(self.side, (*self.keys, key), (*self.column, ""), value._type.parts[-1], item)
+                yield TypedCell(self.side, (*self.keys, key), (*self.column, ""), value._type.parts[-1], item)
 
-    def walk(self) -> Iterator[ValueCell]:
+    def walk(self) -> Iterator[TypedCell]:
         """Yield all components, innermost first, and then this cell."""
         for child in self.children():
             yield from child.walk()
         yield self
 
 
-def variable_cell(name: str, kind: Type, value: Any, side: int = 0) -> ValueCell:
-    return ValueCell(side, (name,), (name,), kind, value)
+def variable_cell(name: str, kind: Type, value: Any, side: int = 0) -> TypedCell:
+    return TypedCell(side, (name,), (name,), kind, value)
 
 
 def _key_text(key: Any) -> str:
@@ -82,7 +82,7 @@ def _key_text(key: Any) -> str:
 class CellEdit(NamedTuple):
     """An operation on a cell. `position` is the index that "append" fills or "pop" empties."""
 
-    cell: ValueCell
+    cell: TypedCell
     operation: Operation
     operand: Any = None
     position: int = 0
@@ -119,7 +119,7 @@ class CellEdit(NamedTuple):
         return collection._type.check(set(items) if isinstance(collection, SetValue) else items)
 
 
-def edits_toward(cell: ValueCell, target: Any) -> Iterator[CellEdit]:
+def edits_toward(cell: TypedCell, target: Any) -> Iterator[CellEdit]:
     """Yield the edits that, in this order, give a cell the value `target`."""
     value = cell.value
     if value == target:

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 
 from quorate.data.trace import StatePath
 from quorate.execution.causes.alternatives import ValuePool
-from quorate.execution.causes.cells import CellEdit, ValueCell, edits_toward, variable_cell
+from quorate.execution.causes.cells import CellEdit, TypedCell, edits_toward, variable_cell
 from quorate.execution.causes.line_budget import LineBudget, LinesExhausted
 from quorate.language.model import Model
 from quorate.language.types import NetworkType
@@ -72,11 +72,11 @@ class CorrectionSearch:
                 self._mark(self._without_bystanders(self._minimize(unmarked, wanted)))
         return self._marked_paths()
 
-    def _variables(self, state: Mapping[str, Any], side: int = 0) -> list[ValueCell]:
+    def _variables(self, state: Mapping[str, Any], side: int = 0) -> list[TypedCell]:
         kinds = self._model._meta.variables
         return [variable_cell(name, kinds[name], state[name], side) for name in self._history[0]]
 
-    def _candidates(self, roots: Sequence[ValueCell]) -> Iterator[Iterable[CellEdit]]:
+    def _candidates(self, roots: Sequence[TypedCell]) -> Iterator[Iterable[CellEdit]]:
         """Yield the sets of edits to try, the smallest and the most likely first."""
         rollbacks = [
             [edit for root in roots for edit in edits_toward(root, state[root.keys[0]])] for state in self._history

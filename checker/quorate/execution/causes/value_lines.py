@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from quorate.data.trace import StatePath
-from quorate.execution.causes.cells import ValueCell
+from quorate.execution.causes.cells import TypedCell
 from quorate.execution.expression_values import show_value
 from quorate.language.types import NetworkType, SeqValue
 
@@ -23,7 +23,7 @@ class ValueLine(NamedTuple):
 
 
 def value_lines(
-    paths: Iterable[StatePath], variable_at: Callable[[str, int], ValueCell], steps: Sequence[int]
+    paths: Iterable[StatePath], variable_at: Callable[[str, int], TypedCell], steps: Sequence[int]
 ) -> list[ValueLine]:
     """Describe the cells after one step, or before and after it if `steps` has two numbers."""
     lines: dict[str, int] = {}
@@ -38,7 +38,7 @@ def value_lines(
     return [ValueLine(*line) for line in lines.items()]
 
 
-def cell_name(cell: ValueCell) -> str:
+def cell_name(cell: TypedCell) -> str:
     """Return the expression for a cell: `log[s1][0].term`."""
     name, *keys = cell.path
     for key, field in zip(keys, cell.column[1:], strict=True):
@@ -46,16 +46,16 @@ def cell_name(cell: ValueCell) -> str:
     return name
 
 
-def cells_along(root: ValueCell, path: StatePath) -> Iterator[ValueCell]:
+def cells_along(root: TypedCell, path: StatePath) -> Iterator[TypedCell]:
     """Yield the variable and each of its components on a path, as far as they exist."""
-    cell: ValueCell | None = root
+    cell: TypedCell | None = root
     while cell is not None:
         yield cell
         prefix = path[: len(cell.keys) + 1]
         cell = next((child for child in cell.children() if child.path == prefix), None)
 
 
-def _content(root: ValueCell, path: StatePath) -> Any:
+def _content(root: TypedCell, path: StatePath) -> Any:
     """Return the value at a path, the number of copies of a member, or `...` if the cell does not exist."""
     *_, cell = cells_along(root, path)
     if cell.path == path:
@@ -63,7 +63,7 @@ def _content(root: ValueCell, path: StatePath) -> Any:
     return list(map(show_value, cell.members())).count(path[-1]) if cell.has_members else ...
 
 
-def _describe(roots: Sequence[ValueCell], path: StatePath) -> tuple[str, StatePath]:
+def _describe(roots: Sequence[TypedCell], path: StatePath) -> tuple[str, StatePath]:
     """Return the text for a cell, and the path of the value in it, which may enclose the cell."""
     # The cell in each state, for each prefix of the path that exists in all of them.
     for versions in zip(*(cells_along(root, path) for root in roots), strict=False):

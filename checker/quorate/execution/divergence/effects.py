@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from quorate.data.errors import join_names
 from quorate.data.trace import StatePath
-from quorate.execution.causes.cells import ValueCell, variable_cell
+from quorate.execution.causes.cells import TypedCell, variable_cell
 from quorate.execution.causes.value_lines import cell_name, cells_along
 from quorate.execution.expression_values import show_value
 from quorate.language.state import State, Transition, value_to_data
@@ -49,7 +49,7 @@ def combine_effects(differences: Sequence[EffectDifference]) -> EffectDifference
     return EffectDifference(" and ".join(each.now for each in named), " and ".join(each.before for each in named))
 
 
-def _compare_cells(start: ValueCell, old: ValueCell, new: ValueCell) -> Iterator[EffectDifference]:
+def _compare_cells(start: TypedCell, old: TypedCell, new: TypedCell) -> Iterator[EffectDifference]:
     if value_to_data(old.value) == value_to_data(new.value):
         return
     is_short = max(len(show_value(old.value)), len(show_value(new.value))) <= MAX_VALUE_CHARS
@@ -70,7 +70,7 @@ def _compare_cells(start: ValueCell, old: ValueCell, new: ValueCell) -> Iterator
         yield EffectDifference(f"ends with one value in {name}", "ended with another", "with another", new.path)
 
 
-def _variant(cell: ValueCell) -> str | None:
+def _variant(cell: TypedCell) -> str | None:
     return cell.value._type.name if isinstance(cell.value._type, MessageType) else None
 
 
