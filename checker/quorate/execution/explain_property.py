@@ -62,7 +62,7 @@ def explain_property(prop: Property, *states: Any) -> Reason:
     the new state. If no expression in its source decides the value, the explanation is the property's name."""
     try:
         reason = _explain_source(prop, states)
-    except Exception:  # noqa: BLE001 - source that cannot be read or taken apart must not cost the verdict
+    except Exception:  # noqa: BLE001 - a failed explanation must not discard the verdict
         reason = None
     if reason is None:
         call = ast.parse("prop(*states)", mode="eval").body

@@ -50,12 +50,12 @@ def _recorded_reads(call: ast.Call, env: dict[str, Any]) -> list[StatePath]:
     """Return the innermost cells that a helper reads, which its source does not name."""
     views = [value for value in env.values() if isinstance(value, Model)]
     match call:
-        case ast.Call(ast.Name(name)) if name not in env:
-            is_opaque = False
+        case ast.Call(ast.Name(name)):
+            is_opaque = name in env
         case ast.Call(ast.Attribute(ast.Name(owner))):
             is_opaque = isinstance(env.get(owner), Model | ModuleType)
         case _:
-            is_opaque = isinstance(call.func, ast.Name)
+            is_opaque = False
     if not is_opaque:
         return []
     with recording_accesses(views) as accesses:

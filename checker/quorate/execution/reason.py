@@ -68,7 +68,10 @@ class Reason:
         return bool(inner.denied) and inner.word == "and"
 
     def lines(self) -> list[str]:
-        """Format the explanation with one line per deciding condition, preceded by the bindings."""
+        """Format the explanation with one line per deciding condition, preceded by the bindings.
+
+        Reports do not use this form. It remains for the callers of the public `explain_property`.
+        """
         inner, bindings = self, list(self.bindings)
         while len(inner.parts) == 1:
             inner = inner.parts[0]

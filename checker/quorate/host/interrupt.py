@@ -13,7 +13,7 @@ from typing import Any, Self, TypeVar
 T = TypeVar("T")
 NATIVE_THREAD = "quorate-native-call"
 GRACE_SECONDS = 0.3
-"""How long compilation goes on after Ctrl-C. A small model then still gets a report."""
+"""The time for which compilation continues after Ctrl-C, so that a small model still gets a report."""
 
 
 class DeferredInterrupt:
@@ -35,7 +35,7 @@ class DeferredInterrupt:
     def __call__(self) -> bool:
         """Return whether Ctrl-C was pressed."""
         if self.pressed:
-            # The caller now winds down, and may need the compiler for its report.
+            # The caller is stopping, and may need the compiler for its report.
             self.abort_at = None
         return self.pressed
 
@@ -62,7 +62,7 @@ def stop_signal(interrupted: Callable[[], bool] | None) -> AbstractContextManage
 
 
 def abort_if_overdue() -> None:
-    """Raise KeyboardInterrupt if no phase has noticed a Ctrl-C in time. The compiler calls this between its units."""
+    """Raise KeyboardInterrupt if no phase has polled a Ctrl-C in time. The compiler calls this between its units."""
     interrupt = _aborting_interrupt()
     if interrupt is not None and interrupt.abort_at is not None and time.monotonic() >= interrupt.abort_at:
         interrupt.abort_at = None
@@ -70,7 +70,7 @@ def abort_if_overdue() -> None:
 
 
 def call_abortably(function: Callable[[], T]) -> T:
-    """Call native code that cannot poll. If Ctrl-C aborts the wait, the call goes on in an abandoned thread."""
+    """Call native code that cannot poll. If Ctrl-C aborts the wait, the call continues in an abandoned thread."""
     if _aborting_interrupt() is None:
         return function()
     from concurrent.futures import Future
@@ -92,7 +92,7 @@ def call_abortably(function: Callable[[], T]) -> T:
 
 
 def is_in_native_call() -> bool:
-    """Return True while a function of `call_abortably` runs. A normal exit would free the library under it."""
+    """Return True while a function of `call_abortably` runs. A normal exit would unload the library during the call."""
     return any(thread.name == NATIVE_THREAD for thread in threading.enumerate())
 
 
