@@ -111,6 +111,8 @@ class ProofResult(Renderable):
     false_elsewhere: FalseElsewhere | None = None
     only_at: tuple[tuple[str, int], ...] = ()
     """The parameters that a parameterized proof was meant to cover, but covers only at these values."""
+    cut_short: tuple[str, ...] = ()
+    """The steps after the induction that Ctrl-C or the time limit ended or prevented."""
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import signal
 import threading
 import time
-from collections.abc import Callable
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from types import FrameType
 from typing import Any, Self, TypeVar
 
@@ -14,6 +14,12 @@ T = TypeVar("T")
 NATIVE_THREAD = "quorate-native-call"
 GRACE_SECONDS = 0.3
 """The time for which compilation continues after Ctrl-C, so that a small model still gets a report."""
+PARTIAL_RESULT_SECONDS = 0.8
+"""The time that an `abortable_step` gets for a partial result, once it has noticed Ctrl-C."""
+
+
+class RepeatedInterrupt(KeyboardInterrupt):
+    """A second Ctrl-C, which asks for no report."""
 
 
 class DeferredInterrupt:
@@ -28,16 +34,26 @@ class DeferredInterrupt:
     def __init__(self, *, may_abort: bool = False) -> None:
         self.may_abort = may_abort
         self.has_result = False
-        self.abort_at: float | None = None
+        self.is_in_abortable_step = False
+        self.is_noticed = False
         self.pressed = False
+        self._pressed_at = 0.0
         self._previous_handler: Any = None
 
     def __call__(self) -> bool:
         """Return whether Ctrl-C was pressed."""
-        if self.pressed:
-            # The caller is stopping, and may need the compiler for its report.
-            self.abort_at = None
-        return self.pressed
+        self.is_noticed = self.pressed
+        return self.is_noticed
+
+    @property
+    def is_overdue(self) -> bool:
+        if not self.pressed:
+            return False
+        waited = time.monotonic() - self._pressed_at
+        if not self.is_noticed:
+            return waited >= GRACE_SECONDS
+        # The command is stopping, and may need the compiler for its report.
+        return self.is_in_abortable_step and waited >= PARTIAL_RESULT_SECONDS
 
     def __enter__(self) -> Self:
         if threading.current_thread() is threading.main_thread():
@@ -50,10 +66,9 @@ class DeferredInterrupt:
 
     def _handle_sigint(self, signum: int, frame: FrameType | None) -> None:
         if self.pressed:
-            raise KeyboardInterrupt
+            raise RepeatedInterrupt
+        self._pressed_at = time.monotonic()
         self.pressed = True
-        if self.may_abort:
-            self.abort_at = time.monotonic() + GRACE_SECONDS
 
 
 def stop_signal(interrupted: Callable[[], bool] | None) -> AbstractContextManager[Callable[[], bool]]:
@@ -62,10 +77,10 @@ def stop_signal(interrupted: Callable[[], bool] | None) -> AbstractContextManage
 
 
 def abort_if_overdue() -> None:
-    """Raise KeyboardInterrupt if no phase has polled a Ctrl-C in time. The compiler calls this between its units."""
+    """Raise KeyboardInterrupt if Ctrl-C has waited too long. Work without a deadline calls this between its units."""
     interrupt = _aborting_interrupt()
-    if interrupt is not None and interrupt.abort_at is not None and time.monotonic() >= interrupt.abort_at:
-        interrupt.abort_at = None
+    if interrupt is not None and interrupt.is_overdue:
+        interrupt.is_noticed = True
         raise KeyboardInterrupt
 
 
@@ -100,6 +115,24 @@ def allow_abort(*, allowed: bool) -> None:
     """Turn aborting off once there is a result to lose, and on again where `KeyboardInterrupt` is caught."""
     if (interrupt := _active_interrupt()) is not None:
         interrupt.has_result = not allowed
+
+
+@contextmanager
+def abortable_step(interrupted: Callable[[], bool], on_abort: Callable[[], object] = lambda: None) -> Iterator[None]:
+    """Let the first Ctrl-C end the block, and continue after it, so that earlier results are still reported."""
+    interrupt = _active_interrupt() or DeferredInterrupt()
+    is_nested = interrupt.is_in_abortable_step
+    interrupt.is_in_abortable_step = True
+    allow_abort(allowed=True)
+    try:
+        yield
+    except KeyboardInterrupt as error:
+        if isinstance(error, RepeatedInterrupt) or not interrupted():
+            raise
+        on_abort()
+    finally:
+        interrupt.is_in_abortable_step = is_nested
+        allow_abort(allowed=is_nested)
 
 
 def _aborting_interrupt() -> DeferredInterrupt | None:

@@ -24,6 +24,7 @@ from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import find_step_between
 from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -172,6 +173,7 @@ class TraceReplayer:
         fault: Fault | None = None,
         reason: Reason | None = None,
     ) -> Trace:
+        abort_if_overdue()
         return self.participants.trace(kind, name, self.replay_path(path), fault, reason)
 
     def replay_path(self, path: list[State]) -> Execution:

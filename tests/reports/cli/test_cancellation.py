@@ -7,14 +7,31 @@ import pytest
 
 from quorate import Int, Model, action, check, init, invariant, prove, run_suite
 from quorate.analyses.prove import session
+from quorate.analyses.suite import run, runner
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, StoppedError
 from quorate.host import interrupt, pool
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import DeferredInterrupt, call_abortably, is_in_native_call
+from quorate.host.interrupt import DeferredInterrupt, abortable_step, call_abortably, is_in_native_call
 from quorate.language.interpreter import Interpreter
 from quorate_reports.commands.check.next_commands import MAX_EXAMPLE_CHOICES, _example_first_step
+from quorate_reports.formats.proof_json import proof_result_to_data
+
+FLIP = """
+from quorate import Int, Model, action, invariant
+
+class Flip(Model):
+    x = Int(0, 3, init={start})
+
+    @action()
+    def flip(self):
+        self.x = (self.x + 2) % 4
+
+    @invariant
+    def never_three(self):
+        return self.x != 3
+"""
 
 
 class Wide(Model):
@@ -32,6 +49,7 @@ class Wide(Model):
 @pytest.fixture(autouse=True)
 def without_grace(monkeypatch):
     monkeypatch.setattr(interrupt, "GRACE_SECONDS", 0)
+    monkeypatch.setattr(interrupt, "PARTIAL_RESULT_SECONDS", 0)
     monkeypatch.setattr(pool, "GRACE_SECONDS", 0)
 
 
@@ -140,3 +158,84 @@ def test_an_interrupted_run_writes_no_baseline(tmp_path, monkeypatch):
     with pytest.raises(StoppedError):
         run_suite(tmp_path, update=True, workers=1, interrupted=lambda: bool(finished))
     assert not (tmp_path / "quorate.lock").exists()
+
+
+def press_ctrl_c_before(monkeypatch, owner, name):
+    original = getattr(owner, name)
+
+    def interrupted_call(*arguments):
+        signal.raise_signal(signal.SIGINT)
+        return original(*arguments)
+
+    monkeypatch.setattr(owner, name, interrupted_call)
+
+
+def test_an_abortable_step_ends_even_if_it_has_noticed_ctrl_c():
+    events = []
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        with abortable_step(interrupted, lambda: events.append("aborted")):
+            signal.raise_signal(signal.SIGINT)
+            assert interrupted()
+            ModelBuild(Wide()).system()
+            events.append("finished")
+        assert ModelBuild(Wide()).system().actions
+    assert events == ["aborted"]
+
+
+def test_an_abortable_step_passes_on_a_second_ctrl_c():
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        signal.raise_signal(signal.SIGINT)
+        with pytest.raises(KeyboardInterrupt), abortable_step(interrupted):
+            signal.raise_signal(signal.SIGINT)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("start", "code"), [(0, Exit.INCONCLUSIVE), (1, Exit.SAFETY)])
+def test_only_a_counterexample_waits_for_its_fingerprints(tmp_path, monkeypatch, start, code):
+    (tmp_path / "flip.py").write_text(FLIP.format(start=start))
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "flip.py"\n')
+    press_ctrl_c_before(monkeypatch, runner, "with_claims")
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        assert run_suite(tmp_path, workers=1, interrupted=interrupted).exit_code == code
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("owner", "function", "step"),
+    [
+        (run.BoundAdviser, "advise", "the search with larger bounds"),
+        (run.BugHunter, "find_bugs", "the hunt for a bug"),
+        (run, "describe_changes", "the comparison with the previous version"),
+        (run, "find_vacuous_invariants", "the vacuity check"),
+    ],
+)
+def test_a_suite_keeps_its_outcomes_and_names_the_interrupted_step(tmp_path, monkeypatch, owner, function, step):
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "two-phase-commit"\n')
+    monkeypatch.setattr(owner, function, lambda *arguments: ModelBuild(Wide()).system())
+    press_ctrl_c_before(monkeypatch, owner, function)
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        result = run_suite(tmp_path, workers=1, interrupted=interrupted)
+    assert [outcome.exit_code for outcome in result.outcomes] == [Exit.HOLDS]
+    assert result.notes.count(f"{step} was cut short") == 1
+
+
+class Overflowing(Model):
+    x = Int(0, 3, init=1)
+
+    @action()
+    def increase(self):
+        self.x += 1
+
+    @invariant
+    def positive(self):
+        return self.x > 0
+
+
+@pytest.mark.slow
+def test_a_proof_says_that_it_did_not_search_for_a_failing_step(monkeypatch):
+    assert prove(Overflowing, workers=1).exit_code != Exit.HOLDS
+    press_ctrl_c_before(monkeypatch, session, "find_step_failure")
+    result = prove(Overflowing, workers=1)
+    assert result.possible_failures
+    assert proof_result_to_data(result, reproduce="")["cut_short"] == ["the search for a failing step"]
+    assert "Cut short: the search for a failing step" in str(result)

@@ -6,7 +6,6 @@ or witness found before the end of the scenario is rechecked in a separate searc
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import replace
@@ -18,6 +17,7 @@ from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
+from quorate.host.deadline import Deadline
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -41,7 +41,7 @@ class ScenarioChecker:
         # No `z3_time`: a proof that covers only the scenario's executions would be useless.
         self.options = replace(options, symmetry=False, z3_time=None)
         self.scenario = ScenarioRestriction(build.model, scenario)
-        self.deadline = None if options.limits.max_time is None else time.perf_counter() + options.limits.max_time
+        self.deadline = Deadline(options.limits.max_time, options.interrupted)
 
     def run(self, properties: Sequence[str] | None) -> CheckResult:
         """Check the named properties, or all of them if `properties` is None."""
@@ -53,7 +53,7 @@ class ScenarioChecker:
             early = [item for item in raw.properties if self._needs_recheck(item)]
             rechecked |= {item.name: self._recheck(item, chosen.get(item.name)) for item in early}
             result = self.scenario.translate_result(raw, rechecked, [*chosen])
-            must_stop = self._seconds_left() == MIN_SECONDS or self.options.interrupted()
+            must_stop = self.deadline.is_over()
             is_decided = isinstance(result.verdict, Violated) and not self.options.keep_going
             # Otherwise the search stopped at a premature violation, so repeat it without that property.
             if must_stop or is_decided or not any(isinstance(item.verdict, Violated) for item in early):
@@ -64,7 +64,7 @@ class ScenarioChecker:
         return self.check(ModelBuild(model, self.cache_dir), properties, replace(self.options, limits=limits))
 
     def _seconds_left(self) -> float | None:
-        return None if self.deadline is None else max(MIN_SECONDS, self.deadline - time.perf_counter())
+        return None if self.deadline.expires_at is None else max(MIN_SECONDS, self.deadline.seconds_left)
 
     def _needs_recheck(self, item: PropertyResult) -> bool:
         """Return True if a violation or witness (not a runtime error) was found before the scenario was complete."""

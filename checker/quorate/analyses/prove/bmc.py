@@ -73,7 +73,10 @@ def bounded_check(
     with stop_signal(interrupted) as stopped:
         child = SupervisedChild(_bmc_main, model, selected, max_depth, max_time)
         with child:
-            progress, encoded_at = _await_results(child, started, max_time, stopped, on_progress or (lambda _: None))
+            deadline = Deadline(None if max_time is None else max_time + GRACE_SECONDS, stopped)
+            progress, encoded_at = _await_results(child, deadline, on_progress or (lambda _: None))
+    if max_time is not None and not progress.finished and progress.stop_reason is None:
+        progress.stop_reason = LimitReached("time", max_time)
     ended = time.perf_counter()
     results = tuple(progress.results(selected, max_depth))
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
@@ -132,11 +135,7 @@ def _bmc_main(model: Model, goals: Sequence[Property], max_depth: int, seconds: 
 
 
 def _await_results(
-    child: SupervisedChild,
-    started: float,
-    seconds: float | None,
-    interrupted: Callable[[], bool],
-    on_progress: Callable[[int], None],
+    child: SupervisedChild, deadline: Deadline, on_progress: Callable[[int], None]
 ) -> tuple[_BmcProgress, float]:
     """Receive results until the child process ends or must stop. Return them and the time when encoding finished."""
     progress, encoded_at = _BmcProgress(), None
@@ -150,11 +149,10 @@ def _await_results(
             if message.depth > progress.depth:
                 on_progress(message.depth)
             progress, encoded_at = message, encoded_at or time.perf_counter()
-        elif interrupted():
+        elif deadline.interrupted():
             progress.stop_reason = Interrupted()
             break
-        elif seconds is not None and time.perf_counter() > started + seconds + GRACE_SECONDS:
-            progress.stop_reason = LimitReached("time", seconds)
+        elif deadline.is_expired:
             break
     return progress, encoded_at or time.perf_counter()
 

@@ -101,7 +101,9 @@ class ProofCompletion:
             self.false_elsewhere = others.explain(self.best.verdict.trace)
             return
         self.false_elsewhere = others.find_violation()
-        if self.false_elsewhere is not None:
+        if self.false_elsewhere is None:
+            self.session.record_if_cut_short("the search at other parameter values")
+        else:
             self.optional = tuple(name for name in self.optional if name not in protocol_settings(self.build.model))
             self.best = self._attempt()
 
@@ -121,7 +123,9 @@ class ProofCompletion:
         is_broken = any(
             item.finding is Finding.FALSE and item.property in tuned for item in attempt.diagnosis.obligations
         )
-        return bool(self._open_goals()) and not (is_violated or is_broken or self.session.deadline.is_over())
+        if not self._open_goals() or is_violated or is_broken:
+            return False
+        return not self.session.record_if_cut_short("lemma inference")
 
     def _earlier_failure(self) -> CacheEntry:
         """Return the entry that exists if inference has failed with these hypotheses.
@@ -153,6 +157,7 @@ class ProofCompletion:
         # The lemmas that inference finds are proved afterwards, so its guesses are no part of the proof.
         with saving_queries(None):
             inference.run()
+        self.session.record_if_cut_short("lemma inference")
         return inference
 
     def _retry_with(self, lemmas: Sequence[Property], sources: Sequence[FoundLemma]) -> ProofAttempt:

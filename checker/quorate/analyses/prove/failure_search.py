@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import time
 from collections.abc import Iterator, Sequence
 
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
@@ -13,6 +12,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.trace import Trace
+from quorate.host.deadline import Deadline
 from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full
@@ -22,18 +22,22 @@ MAX_SEARCHES = 8
 
 
 def find_step_failure(
-    build: ModelBuild, free: Sequence[str], suspects: Sequence[PossibleFailure], spaces: StateSpaceCache, seconds: float
+    build: ModelBuild,
+    free: Sequence[str],
+    suspects: Sequence[PossibleFailure],
+    spaces: StateSpaceCache,
+    deadline: Deadline,
 ) -> tuple[ModelBuild, Trace] | None:
     """Search for a failing step at the given parameter values, then at nearby values of the `free` parameters.
 
     The search stops at the first state space that is too large. A network's capacity is only a limit of the explicit
     search, so a full network counts as a failure only at the given values.
     """
-    variables, deadline = build.model._meta.variables, time.perf_counter() + seconds
+    variables = build.model._meta.variables
     try_nearby = any(not isinstance(variables.get(failure.variable or ""), NetworkType) for failure in suspects)
     for candidate in itertools.chain([build], itertools.islice(_nearby_builds(build, free), MAX_SEARCHES * try_nearby)):
-        remaining = deadline - time.perf_counter()
-        if remaining <= 0 or spaces.interrupted():
+        remaining = deadline.seconds_left
+        if deadline.is_over():
             break
         reachable = spaces.reachable(candidate, remaining, MAX_INSTANCE_STATES)
         try:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -31,10 +32,11 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
-from quorate.host.interrupt import DeferredInterrupt, allow_abort, stop_signal
+from quorate.host.interrupt import DeferredInterrupt, abortable_step, allow_abort, stop_signal
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
 
+PREVIOUS_VERSION_STEP = "the comparison with the previous version"
 MAX_LOADS = 3
 
 
@@ -112,14 +114,17 @@ def run_suite(
             return is_interrupted()
 
         cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
-        check_run = _SelectedRun(baselines, previous, cache, snapshot, stopped, observer, fail_fast)
+        later = _LaterSteps(stopped)
+        check_run = _SelectedRun(baselines, previous, cache, snapshot, stopped, observer, fail_fast, later)
         workers = workers or default_workers()
         outcomes = check_run.run(checks, workers)
         adviser = BoundAdviser(workers, stopped, observer.on_hunt)
-        outcomes = adviser.advise(outcomes)
-        outcomes += tuple(map(previous.point_at_edit, adviser.bugs))
+        with later.step("the search with larger bounds"):
+            outcomes = adviser.advise(outcomes)
+        outcomes += tuple(map(check_run.point_at_edit, adviser.bugs))
         hunter = BugHunter(outcomes, stopped, observer.on_hunt)
-        outcomes += tuple(map(previous.point_at_edit, hunter.find_bugs()))
+        with later.step("the hunt for a bug"):
+            outcomes += tuple(map(check_run.point_at_edit, hunter.find_bugs()))
         result = SuiteResult(
             suites=suites,
             outcomes=outcomes,
@@ -133,13 +138,17 @@ def run_suite(
             raise StoppedError("interrupted, so the baseline was not updated")
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
-            result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
+            with later.step(f"the comparison with {base}"):
+                result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
         # Next to a counterexample or a departure, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed
-            result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
+            with later.step(PREVIOUS_VERSION_STEP):
+                result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
         if not patterns:
-            result = _with_vacuous_invariants(result, stopped)
+            with later.step("the vacuity check"):
+                result = _with_vacuous_invariants(result, stopped)
+    result = replace(result, notes=tuple(dict.fromkeys((*result.notes, *later.notes))))
     if change := _describe_changed_files(snapshot):
         result = replace(result, notes=(*result.notes, f"{change}; this result is for the version at its start"))
     return replace(result, seconds=time.perf_counter() - start)
@@ -206,6 +215,24 @@ def _select_checks(
     return [replace(check, limits={**limits, **check.limits}) for check in checks]
 
 
+class _LaterSteps:
+    """The steps that explain or extend the outcomes of checks. `notes` names those that Ctrl-C cut short."""
+
+    def __init__(self, interrupted: Callable[[], bool]) -> None:
+        self.interrupted = interrupted
+        self.notes: list[str] = []
+
+    @contextmanager
+    def step(self, name: str) -> Iterator[None]:
+        note = f"{name} was cut short"
+        was_interrupted = self.interrupted()
+        with abortable_step(self.interrupted, lambda: self.notes.append(note)):
+            yield
+            # After an earlier Ctrl-C, a step that returns may have had nothing to do.
+            if self.interrupted() and not was_interrupted:
+                self.notes.append(note)
+
+
 @dataclass
 class _SelectedRun:
     """The execution of the selected checks."""
@@ -217,6 +244,7 @@ class _SelectedRun:
     interrupted: Callable[[], bool]
     observer: SuiteObserver
     fail_fast: bool
+    later: _LaterSteps
     is_stopping: bool = False
 
     def run(self, checks: Sequence[SuiteCheck], workers: int) -> tuple[CheckOutcome, ...]:
@@ -233,6 +261,12 @@ class _SelectedRun:
         outcomes = tuple(by_name[check.origin.suite, check.name] for check in checks)
         self.cache.record_failures(outcomes)
         return outcomes
+
+    def point_at_edit(self, outcome: CheckOutcome) -> CheckOutcome:
+        if outcome.departures or outcome.is_unexpected_violation:
+            with self.later.step(PREVIOUS_VERSION_STEP):
+                outcome = self.previous.point_at_edit(outcome)
+        return outcome
 
     def _should_stop(self) -> bool:
         return self.interrupted() or self.is_stopping
@@ -253,10 +287,11 @@ class _SelectedRun:
             outcome = CheckOutcome(outcome.check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(change,))
         if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
             outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
-        outcome = self.previous.point_at_edit(self.baselines.compare(outcome))
+        outcome = self.point_at_edit(self.baselines.compare(outcome))
         # A record shows that the previous version passed.
         if outcome.is_unexpected_violation and not self.baselines.is_recorded(outcome.check):
-            outcome = self.previous.search_old_version(outcome, self.interrupted)
+            with self.later.step(PREVIOUS_VERSION_STEP):
+                outcome = self.previous.search_old_version(outcome, self.interrupted)
         if outcome.has_run:
             self.observer.on_finished(outcome)
             self.is_stopping = self.fail_fast and bool(outcome.problems)

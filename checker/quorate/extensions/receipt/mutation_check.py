@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -17,6 +16,7 @@ from quorate.data.results import CheckResult
 from quorate.extensions.receipt.receipt_caveats import NoKillsInSample
 from quorate.extensions.receipt.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding
 from quorate.extensions.receipt.results import MutationSummary
+from quorate.host.deadline import Deadline
 
 FIRST_SAMPLE_SIZE = 20
 """The size of the first sample of mutants. If none violates a property, the rest are tried until one does."""
@@ -51,12 +51,11 @@ def run_mutation_stage(
     props: Mapping[str, PropertyInputs],
     *,
     workers: int,
-    seconds: float,
-    interrupted: Callable[[], bool],
+    deadline: Deadline,
 ) -> tuple[MutationSummary, list[ReceiptFinding], list[NoKillsInSample]]:
     """Check a sample of mutants, and return the summary, the findings and the caveats. `props` has the properties that
     should kill a mutant, by name."""
-    deadline, results = time.perf_counter() + seconds, dict[Mutant, MutantResult]()
+    results = dict[Mutant, MutantResult]()
 
     def record(result: MutantResult) -> None:
         # Results that arrive after the search has succeeded depend on timing, so `--verify` could not reproduce them.
@@ -68,7 +67,7 @@ def run_mutation_stage(
         return [name for name in props if name not in violated]
 
     def should_stop() -> bool:
-        return interrupted() or len(unviolated()) < len(props) or time.perf_counter() > deadline
+        return deadline.is_over() or len(unviolated()) < len(props)
 
     def run_sample(max_mutants: int | None, stop: Callable[[], bool]) -> bool:
         """Check up to `max_mutants` mutants, and return True if that covered all of them."""
@@ -79,13 +78,13 @@ def run_mutation_stage(
             )  # fmt: skip
         except (KeyboardInterrupt, UsageError):
             # `stop` ended the run, possibly while the original model was being rechecked.
-            if interrupted() or not stop():
+            if deadline.interrupted() or not stop():
                 raise
             return False
         return not score.skipped
 
     is_searching = False
-    exhausted = run_sample(FIRST_SAMPLE_SIZE, interrupted)
+    exhausted = run_sample(FIRST_SAMPLE_SIZE, deadline.interrupted)
     if not exhausted and len(unviolated()) == len(props):
         is_searching = True
         exhausted = run_sample(None, should_stop)

@@ -58,6 +58,7 @@ from quorate.extensions.receipt.receipt_findings import (
 from quorate.extensions.receipt.results import MutationSummary, Receipt
 from quorate.extensions.receipt.tautologies import find_tautologies
 from quorate.extensions.receipt.unchecked import fixed_sizes, untested_faults
+from quorate.host.deadline import Deadline
 from quorate.host.processes import default_workers
 from quorate.language.generated_steps import is_possible_step
 from quorate.language.model import Model
@@ -95,7 +96,7 @@ def build_receipt(
             builder.check_beyond_bounds(build, interrupted)
         if not builder.findings:
             on_progress("checking mutants")
-            builder.check_mutants(build, workers or default_workers(), seconds, interrupted)
+            builder.check_mutants(build, workers or default_workers(), Deadline(seconds, interrupted))
         if not builder.findings and any(p.is_any_invariant for p in model._meta.model_properties()):
             on_progress("searching for a proof")
             # The search has already decided this instance, so the proof is optional and only generalizes it.
@@ -187,13 +188,11 @@ class _ReceiptBuilder:
             self.larger.add_violation(type(model), violation)
             self.findings += self.larger.violations
 
-    def check_mutants(self, build: ModelBuild, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:
+    def check_mutants(self, build: ModelBuild, workers: int, deadline: Deadline) -> None:
         """Run mutation testing for the properties that are neither tautologies nor reachability goals."""
         names = [prop.name for prop in self.result.properties if prop.kind != "reachable"]
         props = {name: property_inputs(build, self.result, name) for name in names if name not in self.tautologies}
-        self.mutation, findings, caveats = run_mutation_stage(
-            self.setup, props, workers=workers, seconds=seconds, interrupted=interrupted
-        )
+        self.mutation, findings, caveats = run_mutation_stage(self.setup, props, workers=workers, deadline=deadline)
         self.findings += findings
         self.caveats += caveats
 

@@ -16,10 +16,11 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
 from quorate.host import shell
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import allow_abort
+from quorate.host.interrupt import abortable_step
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data
+from quorate.language.properties.base import Property
 from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate_reports.cli.options import (
     MODEL_HELP,
@@ -94,13 +95,9 @@ def suggest_reduce(
     selected, deadline = select_properties(build.model, options.only or None), None
     if result.states.distinct >= MIN_STATES_TO_SWEEP and cause != "time" and not options.no_z3:
         deadline = Deadline(DEAD_CELL_SECONDS, interrupted or (lambda: False), time.process_time)
-    allow_abort(allowed=True)
-    try:
+    reducible: Sequence[Property] = ()
+    with abortable_step(interrupted or (lambda: False)):
         reducible = reducible_properties(build, selected, deadline)
-    except KeyboardInterrupt:
-        return []
-    finally:
-        allow_abort(allowed=False)
     if all(prop.kind == "reachable" for prop in reducible):
         return []
     if reducible != selected:

@@ -12,6 +12,7 @@ from quorate.analyses.diff.tla.value_paths import fold_name
 from quorate.analyses.diff.tla.variable_matching import SpecCorrespondence
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_function
 from quorate.language.loading.git_revisions import open_model
 from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
@@ -34,9 +35,8 @@ def compare_specification(
             Path(options.old),
             configuration=options.configuration,
             jar=options.tlc,
-            max_time=limits["max_time"],
             model_states=model_states,
-            interrupted=interrupted,
+            deadline=Deadline(limits["max_time"], interrupted),
         )
 
     diff, matching = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)

@@ -44,10 +44,12 @@ def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
 
 
 def proof_remarks(result: ProofResult, *, with_uses: bool = True, verbose: bool = False) -> Iterator[str]:
-    """Yield the `uses` to add, and the findings of translation validation."""
+    """Yield the `uses` to add, the findings of translation validation, and the steps that were cut short."""
     if with_uses:
         yield from map(str, result.incomplete_uses)
     yield from validation_remarks(result, verbose=verbose)
+    if result.cut_short:
+        yield f"Cut short: {join_names(result.cut_short)}"
 
 
 def _scope_lines(scope: ProofScope) -> Iterator[str]:

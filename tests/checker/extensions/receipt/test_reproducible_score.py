@@ -6,6 +6,7 @@ from quorate.analyses.mutation import mutation_testing
 from quorate.analyses.mutation.checks import CheckSetup
 from quorate.analyses.mutation.mutation_testing import MutantResult
 from quorate.extensions.receipt import mutation_check
+from quorate.host.deadline import Deadline
 
 MODEL = """
 from quorate import *
@@ -42,6 +43,6 @@ def test_search_for_a_kill_counts_mutants_up_to_the_first_violation(tmp_path, mo
     (tmp_path / "counter.py").write_text(MODEL)
     inputs = {"small": mutation_check.PropertyInputs(True, False, frozenset({"up"}))}
     summary, findings, _ = mutation_check.run_mutation_stage(
-        CheckSetup(str(tmp_path / "counter.py"), {}, {}), inputs, workers=2, seconds=600, interrupted=lambda: False
+        CheckSetup(str(tmp_path / "counter.py"), {}, {}), inputs, workers=2, deadline=Deadline(600)
     )
     assert (summary.killed, summary.tried, findings) == (1, 3, [])

@@ -8,7 +8,7 @@ import shutil
 import signal
 import subprocess
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import takewhile
 from pathlib import Path
@@ -62,9 +62,8 @@ def dump_state_graph(
     *,
     configuration: Path | None = None,
     jar: Path | None = None,
-    max_time: float | None = None,
     model_states: int | None = None,
-    interrupted: Callable[[], bool] = lambda: False,
+    deadline: Deadline | None = None,
 ) -> SpecificationGraph:
     """Return the state graph of a `.tla` file by running TLC, or read it from a `.dot` file that TLC dumped.
 
@@ -86,7 +85,7 @@ def dump_state_graph(
         stripped.write_text(strip_config(read_input_text(config)), encoding="utf-8")
         command += ["-deadlock", "-metadir", folder, "-config", str(stripped), "-dump", "dot,actionlabels", str(graph)]
         progress = _DumpProgress(graph, specification.name, model_states)
-        _run([*command, specification.name], specification.resolve().parent, Deadline(max_time, interrupted), progress)
+        _run([*command, specification.name], specification.resolve().parent, deadline or Deadline(), progress)
         return read_tlc_dump(graph, specification.name)
 
 

@@ -86,7 +86,7 @@ def is_reusable(outcome: CheckOutcome) -> bool:
         [] if proof is None else [*(item.verdict for item in proof.liveness), *(item.verdict for item in proof.lemmas)]
     )
     has_finding = outcome.warning is not None or any(isinstance(verdict, Violated) for verdict in verdicts)
-    has_finding |= proof is not None and proof.mistranslation is not None
+    has_finding |= proof is not None and (proof.mistranslation is not None or bool(proof.cut_short))
     return outcome.exit_code == Exit.HOLDS and not outcome.problems and not has_finding
 
 
