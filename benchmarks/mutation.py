@@ -29,15 +29,13 @@ per model.
 The shipped models state the properties from their papers and do not specify every step. A surviving mutant can be
 another correct protocol, or a bug that needs larger bounds. A score below 100 % therefore does not imply a defect.
 
+The files in [`survivors/`](survivors) explain instructive survivors, with model-written arguments that are not proofs.
+For `raft`, `paxos` and `gossip`, they list the survivors of a run of all mutants against the shipped suites.
+
 `python benchmarks/mutation.py` prints this page. The hardware was not recorded.
 
 | model | score | mutants | parameters |
 |---|---:|---|---|"""
-TEACHING = """
-## Surviving mutants explained
-
-For `raft`, `paxos` and `gossip`, all mutants were run against the checks of their shipped suites, and every survivor is
-listed. The explanations are model-written arguments, not proofs."""
 SAMPLE = 15
 
 
@@ -65,26 +63,12 @@ def row(score: MutationScore, known: AcceptedSurvivors) -> str:
     return f"| `{score.model}` | {share} | {counts}{left_out} | {given} |"
 
 
-def explained(name: str, known: AcceptedSurvivors) -> list[str]:
-    """Return one section for each explanation of a model's survivors, with the changes that it covers."""
-    sections = []
-    for why in dict.fromkeys(known.reasons.values()):
-        changes = [change for change, reason in known.reasons.items() if reason == why]
-        methods = ", ".join(dict.fromkeys(method for method, _, _ in changes))
-        diff = "\n".join(f"- {was}\n+ {now}" for _, was, now in changes)
-        sections.append(f"`{name}`, {methods}:\n\n```diff\n{diff}\n```\n\n{why}")
-    return sections
-
-
 def main(names: list[str]) -> None:
     """Print the page."""
     print(HEAD, flush=True)
-    sections = [TEACHING]
     for name in names:
         known = known_of(name)
         print(row(judged(name, known), known), flush=True)
-        sections += explained(name, known)
-    print("\n\n".join(sections))
 
 
 if __name__ == "__main__":

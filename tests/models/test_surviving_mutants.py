@@ -1,4 +1,4 @@
-"""The explanations of surviving mutants refer to mutants that still exist, and appear in the documentation."""
+"""The explanations of surviving mutants refer to mutants that still exist, and every model has a score."""
 
 from pathlib import Path
 
@@ -15,11 +15,10 @@ PAGE = (ROOT / "benchmarks" / "mutation-scores.md").read_text()
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_survivor_reasons_are_current_and_documented(path):
+def test_survivor_reasons_are_current(path):
     survivors = read_survivors(path)
     changes = {mutant_key(mutant) for mutant in generate_mutants(find_model(path.stem))}
     assert [change for change in survivors.reasons if change not in changes] == []
-    assert [reason for reason in survivors.reasons.values() if reason not in PAGE] == []
 
 
 def test_every_shipped_model_has_a_documented_mutation_score():
