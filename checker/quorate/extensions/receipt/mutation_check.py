@@ -18,6 +18,8 @@ from quorate.extensions.receipt.receipt_findings import KillsNoMutants, Mutation
 from quorate.extensions.receipt.results import MutationSummary
 from quorate.host.deadline import Deadline
 
+OMITTED_OPERATORS = {f"{name} skipped" for name in ("del", "insert", "new", "remove", "reverse", "sort")}
+"""The operators that are newer than the receipt format. They would change the score of a saved receipt."""
 FIRST_SAMPLE_SIZE = 20
 """The size of the first sample of mutants. If none violates a property, the rest are tried until one does."""
 MIN_SECONDS = 1.0
@@ -74,7 +76,7 @@ def run_mutation_stage(
         try:
             score = run_mutation_tests(
                 setup, workers=workers, max_mutants=max_mutants, tracked=unviolated(), min_seconds=MIN_SECONDS,
-                on_result=record, interrupted=stop,
+                may_mutate=lambda mutant: mutant.operator not in OMITTED_OPERATORS, on_result=record, interrupted=stop,
             )  # fmt: skip
         except (KeyboardInterrupt, UsageError):
             # `stop` ended the run, possibly while the original model was being rechecked.
