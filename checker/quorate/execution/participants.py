@@ -26,6 +26,7 @@ from quorate.execution.reason import Reason
 from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
 from quorate.execution.tagged_records import tagged_record_variables
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
 from quorate.language.model import Model
@@ -118,6 +119,7 @@ class Participants:
 
     def _step_from(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
         """Convert a step, adding the facts that depend on the preceding state, such as the messages read."""
+        abort_if_overdue()
         data = self.step_data(step, is_guess=is_guess)
         if data.is_tick or (data.failure is not None and data.received is None):
             return data

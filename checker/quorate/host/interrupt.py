@@ -18,10 +18,6 @@ PARTIAL_RESULT_SECONDS = 0.8
 """The time that an `abortable_step` gets for a partial result, once it has noticed Ctrl-C."""
 
 
-class RepeatedInterrupt(KeyboardInterrupt):
-    """A second Ctrl-C, which asks for no report."""
-
-
 class DeferredInterrupt:
     """A context in which the first Ctrl-C only sets a flag, and a second one raises KeyboardInterrupt.
 
@@ -34,9 +30,11 @@ class DeferredInterrupt:
     def __init__(self, *, may_abort: bool = False) -> None:
         self.may_abort = may_abort
         self.has_result = False
+        self.keeps_result = True
         self.is_in_abortable_step = False
         self.is_noticed = False
         self.pressed = False
+        self.is_repeated = False
         self._pressed_at = 0.0
         self._previous_handler: Any = None
 
@@ -66,7 +64,8 @@ class DeferredInterrupt:
 
     def _handle_sigint(self, signum: int, frame: FrameType | None) -> None:
         if self.pressed:
-            raise RepeatedInterrupt
+            self.is_repeated = True
+            raise KeyboardInterrupt
         self._pressed_at = time.monotonic()
         self.pressed = True
 
@@ -88,6 +87,27 @@ def call_abortably(function: Callable[[], T]) -> T:
     """Call native code that cannot poll. If Ctrl-C aborts the wait, the call continues in an abandoned thread."""
     if _aborting_interrupt() is None:
         return function()
+    return _call_in_thread(function, abort_if_overdue)
+
+
+def call_unless_interrupted(function: Callable[[], T]) -> T | None:
+    """Do dispensable work, such as an optimization, and abandon it at Ctrl-C. Any thread may call this."""
+    interrupt = _installed_interrupt()
+    if interrupt is None or not interrupt.may_abort:
+        return function()
+
+    def poll() -> None:
+        if interrupt.pressed:
+            raise InterruptedError
+
+    try:
+        poll()
+        return _call_in_thread(function, poll)
+    except InterruptedError:
+        return None
+
+
+def _call_in_thread(function: Callable[[], T], poll: Callable[[], None]) -> T:
     from concurrent.futures import Future
 
     result = Future[T]()
@@ -101,7 +121,7 @@ def call_abortably(function: Callable[[], T]) -> T:
     thread = threading.Thread(target=run, name=NATIVE_THREAD, daemon=True)
     thread.start()
     while thread.is_alive():
-        abort_if_overdue()
+        poll()
         thread.join(0.05)
     return result.result()
 
@@ -114,25 +134,45 @@ def is_in_native_call() -> bool:
 def allow_abort(*, allowed: bool) -> None:
     """Turn aborting off once there is a result to lose, and on again where `KeyboardInterrupt` is caught."""
     if (interrupt := _active_interrupt()) is not None:
-        interrupt.has_result = not allowed
+        interrupt.has_result = interrupt.keeps_result and not allowed
 
 
 @contextmanager
-def abortable_step(interrupted: Callable[[], bool], on_abort: Callable[[], object] = lambda: None) -> Iterator[None]:
-    """Let the first Ctrl-C end the block, and continue after it, so that earlier results are still reported."""
-    interrupt = _active_interrupt() or DeferredInterrupt()
-    is_nested = interrupt.is_in_abortable_step
-    interrupt.is_in_abortable_step = True
+def allowing_abort() -> Iterator[None]:
+    """Turn aborting on for a block whose caller catches `KeyboardInterrupt`."""
+    was_allowed = _aborting_interrupt() is not None
     allow_abort(allowed=True)
     try:
         yield
-    except KeyboardInterrupt as error:
-        if isinstance(error, RepeatedInterrupt) or not interrupted():
-            raise
-        on_abort()
     finally:
-        interrupt.is_in_abortable_step = is_nested
-        allow_abort(allowed=is_nested)
+        allow_abort(allowed=was_allowed)
+
+
+@contextmanager
+def abortable_step(
+    interrupted: Callable[[], bool], on_abort: Callable[[], object] = lambda: None, *, keeps_result: bool = True
+) -> Iterator[None]:
+    """Let the first Ctrl-C end the block, and continue after it, so that earlier results are still reported.
+
+    Without `keeps_result`, the block is aborted even if it already has a result.
+    """
+    interrupt = _active_interrupt() or DeferredInterrupt()
+    is_nested = interrupt.is_in_abortable_step
+    with allowing_abort():
+        interrupt.is_in_abortable_step = True
+        interrupt.keeps_result = keeps_result
+        try:
+            yield
+        except KeyboardInterrupt:
+            if not interrupted():
+                raise
+            on_abort()
+        finally:
+            interrupt.is_in_abortable_step = is_nested
+            interrupt.keeps_result = True
+    # A second Ctrl-C asks for no report, even if the block has caught it.
+    if interrupt.is_repeated:
+        raise KeyboardInterrupt
 
 
 def _aborting_interrupt() -> DeferredInterrupt | None:
@@ -141,6 +181,9 @@ def _aborting_interrupt() -> DeferredInterrupt | None:
 
 
 def _active_interrupt() -> DeferredInterrupt | None:
+    return _installed_interrupt() if threading.current_thread() is threading.main_thread() else None
+
+
+def _installed_interrupt() -> DeferredInterrupt | None:
     interrupt = getattr(signal.getsignal(signal.SIGINT), "__self__", None)
-    is_main = threading.current_thread() is threading.main_thread()
-    return interrupt if is_main and isinstance(interrupt, DeferredInterrupt) else None
+    return interrupt if isinstance(interrupt, DeferredInterrupt) else None

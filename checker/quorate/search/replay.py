@@ -163,6 +163,7 @@ class TraceReplayer:
         return restored
 
     def decode(self, words: tuple[int, ...]) -> State:
+        abort_if_overdue()
         return self.kernel.codec.decode(words, self.model._meta.variables)
 
     def build_trace(

@@ -13,6 +13,7 @@ from quorate.data.reasons.symmetry import FullGraphCause, FullGraphUse
 from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import Cut, Holds, Inconclusive, Verdict
+from quorate.host.interrupt import allowing_abort
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
@@ -93,7 +94,9 @@ class TemporalChecker:
         from quorate.search.liveness.liveness import LivenessChecker
 
         try:
-            liveness = LivenessChecker(self.model, search, self.temporal, self.cuts, stopped, self.cache_dir)
+            # This compiles code for the graph's edges, which takes seconds for a large model.
+            with allowing_abort():
+                liveness = LivenessChecker(self.model, search, self.temporal, self.cuts, stopped, self.cache_dir)
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)
             for index in indices:
                 try:

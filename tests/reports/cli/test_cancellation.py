@@ -2,6 +2,7 @@
 
 import signal
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -15,7 +16,10 @@ from quorate.host import interrupt, pool
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import DeferredInterrupt, abortable_step, call_abortably, is_in_native_call
 from quorate.language.interpreter import Interpreter
+from quorate.search.verdicts import CheckResultBuilder
+from quorate_reports.cli import app
 from quorate_reports.commands.check.next_commands import MAX_EXAMPLE_CHOICES, _example_first_step
+from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.formats.proof_json import proof_result_to_data
 
 FLIP = """
@@ -163,9 +167,9 @@ def test_an_interrupted_run_writes_no_baseline(tmp_path, monkeypatch):
 def press_ctrl_c_before(monkeypatch, owner, name):
     original = getattr(owner, name)
 
-    def interrupted_call(*arguments):
+    def interrupted_call(*arguments, **keywords):
         signal.raise_signal(signal.SIGINT)
-        return original(*arguments)
+        return original(*arguments, **keywords)
 
     monkeypatch.setattr(owner, name, interrupted_call)
 
@@ -239,3 +243,54 @@ def test_a_proof_says_that_it_did_not_search_for_a_failing_step(monkeypatch):
     assert result.possible_failures
     assert proof_result_to_data(result, reproduce="")["cut_short"] == ["the search for a failing step"]
     assert "Cut short: the search for a failing step" in str(result)
+
+
+@pytest.mark.slow
+def test_such_a_proof_does_not_verify_a_suite(tmp_path, monkeypatch):
+    (tmp_path / "flip.py").write_text(FLIP.format(start=0).replace(" % 4", "").replace("!= 3", "% 2 == 0"))
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "flip.py"\nengine = "prove"\n')
+    press_ctrl_c_before(monkeypatch, session, "find_step_failure")
+    result = run_suite(tmp_path, workers=1)
+    assert result.exit_code == Exit.INCONCLUSIVE
+    assert "assumes that no step fails" in result.outcomes[0].problems[0]
+    assert "Verified" not in str(result)
+
+
+@pytest.mark.slow
+def test_a_simulation_keeps_the_counterexample_that_it_has_found(tmp_path, monkeypatch):
+    (tmp_path / "flip.py").write_text(FLIP.format(start=1))
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "flip.py"\nengine = "simulate"\nwalks = 10\n')
+    press_ctrl_c_before(monkeypatch, CheckResultBuilder, "build")
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        assert run_suite(tmp_path, workers=1, interrupted=interrupted).exit_code == Exit.SAFETY
+
+
+def test_a_step_that_keeps_no_result_is_aborted_after_its_search():
+    events = []
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        with abortable_step(interrupted, lambda: events.append("aborted"), keeps_result=False):
+            check(Wide, max_depth=1, interrupted=interrupted)
+            signal.raise_signal(signal.SIGINT)
+            ModelBuild(Wide()).system()
+        assert events == ["aborted"]
+
+
+def test_any_thread_skips_dispensable_work_after_ctrl_c():
+    with DeferredInterrupt(may_abort=True), ThreadPoolExecutor() as threads:
+        assert threads.submit(interrupt.call_unless_interrupted, lambda: 7).result() == 7
+        signal.raise_signal(signal.SIGINT)
+        assert threads.submit(interrupt.call_unless_interrupted, lambda: 7).result() is None
+
+
+@pytest.mark.slow
+def test_ctrl_c_ends_the_drawing_of_expected_counterexamples(tmp_path, monkeypatch, capsys):
+    (tmp_path / "flip.py").write_text(FLIP.format(start=1))
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "flip.py"\nverdict = "violated"\n')
+    monkeypatch.chdir(tmp_path)
+    press_ctrl_c_before(monkeypatch, SuiteTextWriter, "write")
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        app.run(["test", "--workers", "1"], interrupted)
+    output = capsys.readouterr().out
+    assert "1 check as expected" in output
+    assert "the HTML report was cut short" in output
+    assert not list(tmp_path.rglob("*.svg"))

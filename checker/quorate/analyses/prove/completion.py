@@ -101,11 +101,11 @@ class ProofCompletion:
             self.false_elsewhere = others.explain(self.best.verdict.trace)
             return
         self.false_elsewhere = others.find_violation()
-        if self.false_elsewhere is None:
-            self.session.record_if_cut_short("the search at other parameter values")
-        else:
+        if self.false_elsewhere is not None:
             self.optional = tuple(name for name in self.optional if name not in protocol_settings(self.build.model))
             self.best = self._attempt()
+        elif others.settings:
+            self.session.record_if_cut_short("the search at other parameter values")
 
     # -- lemmas
 
@@ -157,7 +157,8 @@ class ProofCompletion:
         # The lemmas that inference finds are proved afterwards, so its guesses are no part of the proof.
         with saving_queries(None):
             inference.run()
-        self.session.record_if_cut_short("lemma inference")
+        if inference.failure is not None:
+            self.session.record_if_cut_short("lemma inference")
         return inference
 
     def _retry_with(self, lemmas: Sequence[Property], sources: Sequence[FoundLemma]) -> ProofAttempt:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from quorate.analyses.suite.baseline import CheckRecord, read_baseline
 from quorate.analyses.suite.behavior import COMPARISON_SECONDS, compare_steps, search_size
@@ -27,6 +28,7 @@ from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
 from quorate.data.optional_step import OptionalStep
 from quorate.host.deadline import Deadline
+from quorate.host.interrupt import abortable_step
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
 
@@ -121,7 +123,8 @@ class _BaseReview:
                 continue
             smallest = min(group, key=search_size)
             subject = f'the steps of "{smallest.check.label}" were not compared with {self.previous.base}'
-            with OptionalStep(subject, self.notes.append):
+            on_abort = partial(self.notes.append, f"{subject}: interrupted")
+            with abortable_step(self.interrupted, on_abort), OptionalStep(subject, self.notes.append):
                 difference, _ = compare_steps(smallest, self.previous, deadline)
                 if not difference.same:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))

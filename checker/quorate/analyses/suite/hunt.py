@@ -16,6 +16,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
+from quorate.host.interrupt import allow_abort
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules
@@ -52,7 +53,10 @@ class BugHunter:
         unproved = [item for item in lost.properties if not isinstance(item.verdict, Proved)]
         # A failed liveness proof has already searched small instances for a lasso.
         is_liveness = bool(unproved) and all(item.kind in TEMPORAL_KINDS for item in unproved)
-        if "any" not in check.parameters.values() or is_liveness or self.seconds_left <= 0 or self.interrupted():
+        if "any" not in check.parameters.values() or is_liveness or self.seconds_left <= 0:
+            return None
+        if self.interrupted():
+            self.notes.append("the hunt for a bug was cut short")
             return None
         # Imported lazily because a passing run does not need them.
         from quorate.analyses.hunt.hunt import hunt
@@ -75,6 +79,7 @@ class BugHunter:
             instances = pluralize(result.instances, "configuration")
             self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation")
             return None
+        allow_abort(allowed=False)
         assert result.values is not None
         parameters = {**check.parameters, **{name: str(value) for name, value in result.values.items()}}
         trace = result.violation.trace

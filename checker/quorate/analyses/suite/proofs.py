@@ -46,7 +46,7 @@ def run_proof(
             on_progress=on_progress,
             interrupted=interrupted,
         )
-        return _require_all_values(build_outcome(check, result), unbounded)
+        return _require_failure_search(_require_all_values(build_outcome(check, result), unbounded))
 
     general = attempt(check)
     assert general.proof is not None
@@ -61,6 +61,16 @@ def run_proof(
         return general
     warning = f"{check.label} passes only at its defaults ({_format_values(defaults)}): {failure}"
     return replace(fixed, warning=warning)
+
+
+def _require_failure_search(outcome: CheckOutcome) -> CheckOutcome:
+    """Make a passing proof inconclusive if it assumes that no step fails, and had no time to look for one that does."""
+    proof = outcome.proof
+    assert proof is not None
+    if outcome.problems or outcome.exit_code != Exit.HOLDS or not (proof.cut_short and proof.possible_failures):
+        return outcome
+    problem = "the proof assumes that no step fails, but the search for a failing step was cut short"
+    return replace(outcome, verdict=Inconclusive.name, exit_code=Exit.INCONCLUSIVE, problems=(problem,))
 
 
 def _require_all_values(outcome: CheckOutcome, unbounded: Sequence[str]) -> CheckOutcome:

@@ -138,8 +138,7 @@ def run_suite(
             raise StoppedError("interrupted, so the baseline was not updated")
         result = baselines.update(result) if update else baselines.review(result)
         if base is not None:
-            with later.step(f"the comparison with {base}"):
-                result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
+            result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
         # Next to a counterexample or a departure, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed

@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from quorate.data.errors import InternalError, UsageError
-from quorate.host.interrupt import abort_if_overdue, call_abortably
+from quorate.host.interrupt import abort_if_overdue, call_abortably, is_in_native_call
 from quorate.host.memory_errors import as_memory_error, require_memory
 
 
@@ -79,7 +79,9 @@ def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
         with _LOCK:
             return _compile(text, quick=quick, unroll=unroll)
 
-    return compile_locked() if len(text) < LONG_COMPILATION_CHARS else call_abortably(compile_locked)
+    # A compilation that Ctrl-C has abandoned still holds the lock.
+    is_brief = len(text) < LONG_COMPILATION_CHARS and not is_in_native_call()
+    return compile_locked() if is_brief else call_abortably(compile_locked)
 
 
 def load(*objects: bytes) -> Callable[[str], int]:

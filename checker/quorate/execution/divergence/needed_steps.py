@@ -14,6 +14,7 @@ from quorate.data.trace import Data, Fault, Trace
 from quorate.execution.conditions import condition_holds, violated_constraint
 from quorate.execution.divergence.translation import VersionTranslator
 from quorate.execution.divergence.versioned_step import VersionedStep
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
@@ -58,6 +59,7 @@ class MixedRun:
         return False
 
     def _take(self, version: VersionTranslator, number: int, state: StateData) -> list[Transition]:
+        abort_if_overdue()
         step = self.trace.steps[number] if number < len(self.trace.steps) else self.trace.failing()
         assert step is not None
         name = self.old_names.get(str(step.action), step.action) if version is self.old else step.action

@@ -16,6 +16,7 @@ from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.codegen.packing.layout import state_layout
+from quorate.host.interrupt import call_unless_interrupted
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import node_offsets
 
@@ -59,11 +60,8 @@ class Canonicalizer:
 
     def _load_code(self, *, quick: bool) -> None:
         """Like the kernel, the code is optimized only once it has run for as long as optimizing it takes."""
-        # Other threads keep running the old code meanwhile.
-        self._seconds_to_optimization = math.inf
         code = self._compile(quick=quick)
-        if code.quick:
-            self._seconds_to_optimization = code.optimize_seconds
+        self._seconds_to_optimization = code.optimize_seconds if code.quick else math.inf
         self._canonicalize = code.function("canonical", ctypes.c_int64, [ADDRESS, ctypes.c_int64, ADDRESS])
         self._transpose = code.function("transpose", None, [ADDRESS, ctypes.c_int64])
 
@@ -86,7 +84,9 @@ class Canonicalizer:
             seconds = time.perf_counter() - start
             self._seconds_to_optimization -= seconds
             if self._seconds_to_optimization < 0:
-                self._load_code(quick=False)
+                # Other threads keep running the old code meanwhile.
+                self._seconds_to_optimization = math.inf
+                call_unless_interrupted(partial(self._load_code, quick=False))
             if seconds > POLL_SECONDS:
                 self._states_per_call = max(1, length // 2)
             elif 2 * seconds < POLL_SECONDS and length == self._states_per_call:

@@ -12,6 +12,7 @@ from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.proof_sections import proof_sections
@@ -179,6 +180,7 @@ def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
 
 
 def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
+    abort_if_overdue()
     assert outcome.counterexample is not None
     check = outcome.check
     name = check.label if check.is_known_violation else check.model

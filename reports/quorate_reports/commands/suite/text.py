@@ -6,7 +6,7 @@ import itertools
 import os
 from collections import Counter
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -19,6 +19,7 @@ from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.execution.trace_files.trace_model_lookup import trace_source
+from quorate.host.interrupt import abort_if_overdue, abortable_step
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces
@@ -50,6 +51,7 @@ class SuiteTextWriter:
     _folder_owners: dict[str, SuiteCheck] = field(default_factory=dict)
     _written: list[CheckOutcome] = field(default_factory=list)
     _shown_files: list[Path] = field(default_factory=list)
+    _cut_short: list[str] = field(default_factory=list)
 
     def write(self, report: SuiteReport) -> None:
         """Write the report, and save its counterexamples and its HTML version."""
@@ -77,9 +79,16 @@ class SuiteTextWriter:
         self._write_answer(report)
         for note in report.notes(verbose=self.verbose):
             page.line(("note: ", WARN), printable(note))
-        self._save_page(report)
+        with self._abortable("the HTML report"):
+            self._save_page(report)
+        for step in dict.fromkeys(self._cut_short):
+            page.line(("note: ", WARN), f"{step} was cut short")
         if report.result.exit_code:
             page.verbatim(f"reproduce: {report.reproduce}")
+
+    def _abortable(self, step: str) -> AbstractContextManager[None]:
+        """Let Ctrl-C end a step that draws diagrams, of which a large suite has dozens."""
+        return abortable_step(lambda: True, lambda: self._cut_short.append(step))
 
     def _write_answer(self, report: SuiteReport) -> None:
         page = self.page
@@ -227,7 +236,10 @@ class SuiteTextWriter:
                 if uses[out] == 1 and not check.title
                 else (check.label, self._folder_name(check))
             )
-            paths = self._save_trace(check, trace, name, with_graph=False)
+            paths: tuple[Path, ...] = ()
+            with self._abortable("saving the expected counterexamples"):
+                abort_if_overdue()
+                paths = self._save_trace(check, trace, name, with_graph=False)
             diagram = next((path for path in paths if path.suffix == ".svg"), None)
             violations.append(SavedViolation(label, trace, diagram, check.is_known_violation))
         return violations
