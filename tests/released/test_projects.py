@@ -24,7 +24,15 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 
 
 def test_known_releases_are_recorded():
-    assert {release.name for release in RELEASES} >= {"8754821", "b837b05", "86bd0b6", "78f4786d", "1.1.0", "1.2.0"}
+    assert {release.name for release in RELEASES} >= {
+        "8754821",
+        "b837b05",
+        "86bd0b6",
+        "78f4786d",
+        "1.1.0",
+        "1.2.0",
+        "1.3.0",
+    }
 
 
 def test_additions_are_compatible_and_removals_are_not():
@@ -66,3 +74,10 @@ def test_recorded_python_tests_still_pass(project):
         check=False,
     )
     assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.slow
+def test_a_saved_receipt_is_not_affected_by_newer_mutation_operators(tmp_path, monkeypatch):
+    """Release 1.2.0 wrote this receipt. Its mutants did not yet omit `del`, `insert` or `remove`."""
+    monkeypatch.chdir(shutil.copytree(HERE / "receipt", tmp_path / "receipt"))
+    assert run(["receipt", "--verify", "receipt.json"]) == 0
