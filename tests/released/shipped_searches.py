@@ -37,7 +37,8 @@ def shipped_searches():
     for entry in entries:
         yield entry.name
         yield from filter(accepts_fault, (f"{entry.name}+{fault}" for fault in FAULTS.get(entry.name, ())))
-        for name, value in vars(importlib.import_module(entry.module)).items():
+        # The module can gain names while the caller checks its models.
+        for name, value in list(vars(importlib.import_module(entry.module)).items()):
             is_model = isinstance(value, type) and issubclass(value, quorate.Model)
             if is_model and value.__module__.startswith("quorate_models") and value not in seen:
                 seen.add(value)

@@ -129,6 +129,17 @@ def test_every_release_with_disk_search_is_recorded():
     assert set(RELEASES) == projects - {"8754821"}
 
 
+def test_a_recording_has_every_search_of_the_release_before():
+    """A recorder that fails leaves a valid but incomplete archive."""
+    earlier = set()
+    for release in (name for name in RELEASES if name not in BEFORE_RAFT_FULL):
+        with tarfile.open(HERE / release / RECORDER["ARCHIVE"]) as archive:
+            searches = {Path(name).parent for name in archive.getnames()}
+        assert earlier <= searches, release
+        earlier = searches
+    assert earlier
+
+
 @pytest.mark.parametrize("release", ["86bd0b6", "78f4786d"])
 def test_stored_paxos_search_opens(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path, "paxos"), prepare) == {}
