@@ -29,7 +29,7 @@ per model.
 The shipped models state the properties from their papers and do not specify every step. A surviving mutant can be
 another correct protocol, or a bug that needs larger bounds. A score below 100 % therefore does not imply a defect.
 
-The files in [`survivors/`](survivors) explain instructive survivors, with model-written arguments that are not proofs.
+The files in `survivors/` explain instructive survivors, with model-written arguments that are not proofs.
 For `raft`, `paxos` and `gossip`, they list the survivors of a run of all mutants against the shipped suites.
 
 `python benchmarks/mutation.py` prints this page. The hardware was not recorded.

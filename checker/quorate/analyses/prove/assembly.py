@@ -17,7 +17,7 @@ from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
-from quorate.data.verdict import Inconclusive, Proof, Proved, Violated
+from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Proof, Proved, Violated
 from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -31,8 +31,9 @@ def assemble_result(
     those of the `optional` ones. Cache its proofs."""
     result = require_total_history(build.model, best.to_result(selection.goals))
     inferred = _used_lemmas(selection, best)
-    if selection.is_cacheable:
-        proofs = {item.name: item.proof for item in result.properties if item.proof is not None}
+    proofs = {item.name: item.proof for item in result.properties if item.proof is not None}
+    has_proof = any(proof.status in PROVED_STATUSES for proof in proofs.values())
+    if selection.is_cacheable and (has_proof or inferred):
         ProofCache(best.build, best.build.model._meta.model_properties()).add(proofs, inferred)
     result = _mark_instance_lemmas(result, best.build.model, required)
     if required and best.general.unsupported_transactions:
