@@ -80,7 +80,7 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models solvers suites copies edits raft-full changes departures receipts planted others
+SHARDS := checker conformance models solvers suites copies edits raft-full changes departures receipts planted released others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
@@ -95,7 +95,8 @@ shard.changes     := $(CHANGE_TESTS) --deselect=$(shard.departures)
 shard.receipts    := tests/models/test_receipts.py
 shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(CHANGE_TESTS) $(shard.receipts))
 shard.planted     := tests/planted
-shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted)
+shard.released    := tests/released
+shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted released)
 FULL_TIER := $(PYTEST) --timeout=1500
 
 test-full: $(DEV)
