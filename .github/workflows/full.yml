@@ -26,6 +26,7 @@ jobs:
           - full-departures
           - full-receipts
           - full-planted
+          - full-released
           - full-others
     uses: ./.github/workflows/stages.yml
     with:
