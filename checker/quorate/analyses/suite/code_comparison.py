@@ -6,6 +6,7 @@ import difflib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.claims import Fingerprinted, LostClaim, StepCode
@@ -92,10 +93,21 @@ class CodeComparison:
     def _detectors_of(self, subject: Fingerprinted) -> list[Fingerprinted]:
         """Return the detectors that a property reads, and those from which they may be computed."""
         detectors = [detector for detector in self.old.detectors if detector.name in subject.variables]
+        others = [detector for detector in self.old.detectors if detector.name not in subject.variables]
         for detector in detectors:  # the list grows
-            read = {name for action in self.old.actions if action.name in detector.steps for name in action.variables}
-            detectors += [other for other in self.old.detectors if other.name in read and other not in detectors]
+            read = self._variables_of_writers[detector]
+            detectors += [other for other in others if other.name in read]
+            others = [other for other in others if other.name not in read]
         return detectors
+
+    @cached_property
+    def _variables_of_writers(self) -> dict[Fingerprinted, set[str]]:
+        """For each detector, the variables of the actions that write it. Every claim of the check needs them."""
+        actions = self.old.actions
+        return {
+            detector: {name for action in actions if action.name in detector.steps for name in action.variables}
+            for detector in self.old.detectors
+        }
 
     def _labels(self, actions: Iterable[str]) -> str:
         return join_names(sorted(set(map(self.new.label, actions))))
