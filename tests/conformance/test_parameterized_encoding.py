@@ -62,6 +62,7 @@ def assert_fully_validated(model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*MODELS, *(pytest.param(name, marks=pytest.mark.full) for name in LARGER)])
+@pytest.mark.sampled
 def test_encoding_matches_python_on_bundled_models(name):
     assert_fully_validated(find_model(name)())
 
@@ -149,6 +150,7 @@ class InOrder(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", [Transfers, InOrder])
+@pytest.mark.sampled
 def test_encoding_of_sums_and_fifo_networks_matches_python(model):
     assert_fully_validated(model())
 

@@ -414,6 +414,7 @@ def test_two_fifo_networks_match_python(probe, folder):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("order", "other"), [("any", "duplicates=False"), ("fifo", 'order="fifo"')])
+@pytest.mark.sampled
 def test_network_order_from_a_parameter_equals_a_literal_order(order, other, probe, folder):
     rest = ", duplicates=False, loss=True, capacity=2"
     text = NETWORKS.replace("Hello = Message()", "Hello = Message(src=Server, dst=Server)")

@@ -63,6 +63,7 @@ def chance():
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("name", "properties"), PROVED)
+@pytest.mark.sampled
 def test_proved_properties_also_hold_in_the_smallest_instances(name, properties, seed, chance):
     model = find_model(name)
     chance(seed)
@@ -77,6 +78,7 @@ def test_proved_properties_also_hold_in_the_smallest_instances(name, properties,
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "goal"), [("flexible-paxos", "agreement"), ("multi-paxos", "instances_agree")])
+@pytest.mark.sampled
 def test_agreement_is_proved_for_the_paxos_family(name, goal):
     assert proved(find_model(name), [goal]) == [goal]
 

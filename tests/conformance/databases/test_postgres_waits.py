@@ -63,6 +63,7 @@ def test_model_includes_the_waits_of_unique_checks(driver, name):
         (2133, features_of("postgres"), None),
     ],
 )
+@pytest.mark.sampled
 def test_model_includes_the_outcomes_of_rare_programs(driver, seed, features, level):
     assert run(driver, generate("postgres", seed, features, level), seed, 15).refused_schedules == 0
 
