@@ -12,6 +12,10 @@ PROTOCOL_TESTS=(tests/models/test_{raft_full_proof,planted_edits}.py)
 ETCD_TESTS=(tests/etcd)
 RELEASED_TESTS=(tests/released)
 
+# The rest runs folder by folder, each without the earlier ones. Deterministic simulation and the garbage collector
+# scan every object of a process, so the tests are faster in several small processes.
+SLOW_FOLDERS=(tests/{checker/extensions/conformance,checker,conformance,models,reports} tests)
+
 FIRST_TIER="not slow and not full"
 
 # .ci/run calls each prepare_STAGE early, while a core is idle. A stage waits for its own, and repeats a failed one.
@@ -107,7 +111,12 @@ stage_released() { make test-slow TESTS="${RELEASED_TESTS[*]}"; }
 stage_slow() {
     prepare_test
     local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${ETCD_TESTS[@]}" "${RELEASED_TESTS[@]}")
-    make test-slow TESTS="${elsewhere[*]/#/--ignore=}"
+    local folder status=0
+    for folder in "${SLOW_FOLDERS[@]}"; do
+        make test-slow TESTS="$folder ${elsewhere[*]/#/--ignore=}" || status=$?
+        elsewhere+=("$folder")
+    done
+    return "$status"
 }
 
 # The tests that depend on the Python version.

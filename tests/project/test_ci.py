@@ -85,6 +85,21 @@ def test_every_stage_is_in_a_workflow_and_documented(workflow, array, repository
     assert [name for name in names if f"| `{name.removeprefix('full-')}` |" not in guide] == []
 
 
+def test_the_slow_stage_runs_every_folder_and_keeps_an_early_failure(repository):
+    script = """
+        set -e
+        source .ci/stages.sh
+        prepare_test() { true; }
+        make() { echo "$2"; [[ $2 == "TESTS=tests "* ]]; }
+        stage_slow
+    """
+    ended = subprocess.run(["bash", "-c", script], cwd=repository, capture_output=True, text=True)
+    folders = [line.split()[0].removeprefix("TESTS=") for line in ended.stdout.splitlines()]
+    assert folders == stages(repository, "SLOW_FOLDERS")
+    assert folders[-1] == "tests"
+    assert ended.returncode == 1
+
+
 def test_every_test_file_is_in_exactly_one_shard(repository):
     files = sorted(path.relative_to(repository) for path in repository.glob("tests/**/test_*.py"))
     covered = []
