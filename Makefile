@@ -37,7 +37,7 @@ FOR_IT  := build/packages-for-pyodide
 
 help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
-	@echo "make test        the first tier of tests, in about three minutes"
+	@echo "make test        the first tier of tests, in three to five minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "make test-both   both tiers"
 	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
