@@ -78,7 +78,6 @@ def test_proved_properties_also_hold_in_the_smallest_instances(name, properties,
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "goal"), [("flexible-paxos", "agreement"), ("multi-paxos", "instances_agree")])
-@pytest.mark.sampled
 def test_agreement_is_proved_for_the_paxos_family(name, goal):
     assert proved(find_model(name), [goal]) == [goal]
 
