@@ -12,8 +12,8 @@ PROTOCOL_TESTS=(tests/models/test_{raft_full_proof,planted_edits}.py)
 ETCD_TESTS=(tests/etcd)
 RELEASED_TESTS=(tests/released)
 
-# The rest runs folder by folder, each without the earlier ones. Deterministic simulation and the garbage collector
-# scan every object of a process, so the tests are faster in several small processes.
+# The stage `slow` starts pytest once per folder, and skips the subfolders that have already run. Small processes are
+# faster, because deterministic simulation and the garbage collector scan every object of a process.
 SLOW_FOLDERS=(tests/{checker/extensions/conformance,checker,conformance,models,reports} tests)
 
 FIRST_TIER="not slow and not full"
