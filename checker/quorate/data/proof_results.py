@@ -113,6 +113,8 @@ class ProofResult(Renderable):
     """The parameters that a parameterized proof was meant to cover, but covers only at these values."""
     cut_short: tuple[str, ...] = ()
     """The steps after the induction that Ctrl-C or the time limit ended or prevented."""
+    warnings: tuple[Diagnostic, ...] = ()
+    """The places where the compiled code that the proofs are about may differ from plain Python (Q910, Q912)."""
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -52,7 +52,8 @@ def condition_holds(condition: Condition, *views: Any) -> bool:
     Raises ConditionError if the model's code raises an exception.
     """
     try:
-        return bool(condition(*views))
+        is_on_state = isinstance(views[0], Model) and views[0]._working is not None
+        return views[0]._interpreter.holds(condition, *views) if is_on_state else bool(condition(*views))
     except Exception as error:
         if type(error).__module__ == "bdb":
             raise  # the user is quitting the debugger

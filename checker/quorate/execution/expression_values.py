@@ -13,6 +13,7 @@ from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.types import Compound, Type
+from quorate.language.types.python_classes import fields_of, is_data_object
 
 NEGATED_OPERATORS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Eq: ast.NotEq, ast.NotEq: ast.Eq, ast.Is: ast.IsNot, ast.IsNot: ast.Is, ast.In: ast.NotIn, ast.NotIn: ast.In,
@@ -88,6 +89,9 @@ def show_value(value: Any) -> str:
         return value.describe()
     if isinstance(value, set | frozenset):
         return "{" + ", ".join(sorted(map(show_value, value))) + "}"
+    if is_data_object(value):
+        fields = (f"{name}={show_value(item)}" for name, item in fields_of(value).items())
+        return f"{type(value).__name__}({', '.join(fields)})"
     if isinstance(value, dict):
         return "{" + ", ".join(f"{show_value(key)}: {show_value(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list | tuple | KeysView | ValuesView):

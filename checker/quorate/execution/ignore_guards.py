@@ -25,7 +25,7 @@ def force_step(model: Model, action: Action, arguments: Mapping[str, Any], befor
     `before` come from `Interpreter.choices`."""
     working = model._interpreter.begin_step(before, arguments)
     try:
-        replace_require(action.body, lambda *_: None)(working, **arguments)
+        model._interpreter.call(action, working, arguments, replace_require(action.body, lambda *_: None))
         return model._interpreter.make_state(working._working)
     except (StepDisabled, Exception):  # noqa: BLE001 - something other than a guard prevents the step
         return None

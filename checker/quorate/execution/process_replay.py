@@ -37,6 +37,8 @@ class GeneratorReplay:
         self.model, self.processes = model, processes
         self.owners = {step: name for name, process in processes.items() for step in process.steps}
         self.running: dict[tuple[str, Any], Generator[Any, Any, None]] = {}
+        self.unfollowed: set[str] = set()
+        """The processes with a step that depends on shared objects. The generators run on values."""
         self.view: Any = None
         """The mutable model instance that the generators receive as `self`."""
 
@@ -48,7 +50,10 @@ class GeneratorReplay:
         name = self.owners.get(step.action)
         key = None if name is None else (name, self._process_node(name, step))
         self._drop_restarted(step, before, key)
-        if name is None or key is None:
+        if name is None or key is None or name in self.unfollowed:
+            return False
+        if not self._is_same_on_values(step, before):
+            self.unfollowed.add(name)
             return False
         generator = self.running.get(key) or self._start_generator(name, key[1], before)
         if generator is None:
@@ -64,6 +69,14 @@ class GeneratorReplay:
             del self.running[key]
         self._check_agreement(name, key[1], label, step, before)
         return True
+
+    def _is_same_on_values(self, step: Transition, before: State) -> bool:
+        interpreter = self.model._interpreter
+        action = next(other for other in self.model._meta.actions if other.name == step.action)
+        if not interpreter.runs_on_objects(action):
+            return True
+        on_values = interpreter.run_on_values(action, step.arguments, self._state_after_receive(step, before))
+        return on_values is not None and on_values.state == step.state
 
     def _process_node(self, name: str, step: Transition) -> Any:
         """Return the node whose process takes a step, or None for a singleton process."""

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import UsageError, did_you_mean
+from quorate.data.errors import LoadError, UsageError, did_you_mean
 from quorate.data.property_kinds import TraceKind, is_ltl, state_count
 from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage, StepBlocked
@@ -19,6 +20,7 @@ from quorate.execution.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
+from quorate.execution.plain_python import in_plain_python
 from quorate.execution.reason import Reason
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
@@ -42,6 +44,9 @@ from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.types import loss_actions
 
+if TYPE_CHECKING:
+    from quorate.compiler.build import ModelBuild
+
 MAX_STATES = 5_000
 """The maximum number of states searched to decide whether the goal of a `recoverable` property is reachable."""
 
@@ -51,14 +56,35 @@ RUNTIME_CHECK_FAULTS = ("loop", "type")
 def rerun(model: Model, recorded: Trace) -> Rerun:
     """Replay the actions and arguments of the trace `recorded` in `model`, and report whether it still reproduces.
 
-    States are recomputed. If the model has gained or lost variables, only the shared variables are compared.
+    States are recomputed. If the model has gained or lost variables, only the shared variables are compared. If
+    compiled code may differ from plain Python (Q910, Q912), the trace reproduces if it does in either.
     """
-    model = model_for_trace(model, recorded)
-    if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
-        # Only instrumented code detects this error, and the fallback instruments it. Imported lazily for speed.
-        from quorate.compiler.build import ModelBuild
+    # Imported lazily for speed.
+    from quorate.compiler.build import ModelBuild
 
-        ModelBuild(model).fallback()
+    model = model_for_trace(model, recorded)
+    build = ModelBuild(model)
+    if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
+        # Only instrumented code detects this error, and the fallback instruments it.
+        build.fallback()
+    result = replay_trace(model, recorded)
+    if isinstance(result.outcome, Still) or not _has_warned_actions(build):
+        return result
+    in_python = replay_trace(in_plain_python(model), recorded)
+    if not isinstance(in_python.outcome, Still):
+        return result
+    trace = dataclasses.replace(in_python.outcome.trace, only_in="python")
+    return dataclasses.replace(in_python, outcome=Still(trace))
+
+
+def _has_warned_actions(build: ModelBuild) -> bool:
+    with suppress(LoadError):
+        build.object_warnings()
+    return bool(build.model._object_findings.warned_actions)
+
+
+def replay_trace(model: Model, recorded: Trace) -> Rerun:
+    """Like `rerun`, but with the model's own interpreter alone."""
     if recorded.source is None and recorded.kind == "run":
         recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state

@@ -37,7 +37,7 @@ def with_further_violations(
             has_further_violation=True,
         )
     warning = f"{outcome.check.label} also found a violation of {join_names(list(further))}"
-    return replace(outcome, warning="; ".join(filter(None, (outcome.warning, warning))))
+    return replace(outcome, warning="\n".join(filter(None, (outcome.warning, warning))))
 
 
 def _further_violations(outcome: CheckOutcome, checks: Sequence[SuiteCheck]) -> dict[str, Violated]:

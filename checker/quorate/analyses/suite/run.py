@@ -302,7 +302,7 @@ def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
     relevant = [
         outcome for outcome in outcomes if outcome.check.origin.has_baseline or not outcome.check.is_broken_variant
     ]
-    return list(dict.fromkeys(outcome.warning for outcome in relevant if outcome.warning is not None))
+    return list(dict.fromkeys(line for outcome in relevant for line in (outcome.warning or "").splitlines()))
 
 
 def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:

@@ -7,6 +7,7 @@ mixed tuple, and is converted to the declared type only where it is stored.
 from __future__ import annotations
 
 import ast
+import copy
 import dataclasses
 import inspect
 from types import FunctionType
@@ -64,7 +65,11 @@ def lower_copy(ctx: LoweringContext, copier: Any, node: ast.Call) -> ir.Expr | N
     # A local that holds a copy must not follow the changes of the original.
     has_nested_objects = any(map(mutable_classes, non_optional(original.type).parts))
     is_plain = isinstance(original.type, RecordType) and not node.keywords and not has_nested_objects
-    return replace_fields(ctx, original, node) if is_plain else None
+    if not is_plain:
+        return None
+    copied = replace_fields(ctx, original, node)
+    ctx.marks.deep_copies[copied] = copier is copy.deepcopy
+    return copied
 
 
 def replace_fields(ctx: LoweringContext, record: ir.Expr, node: ast.Call) -> ir.Expr:

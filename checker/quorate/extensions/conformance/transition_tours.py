@@ -143,7 +143,7 @@ def _sole_blocking_line(model: Model, action: Action, arguments: dict[str, Any],
     body = replace_require(action.body, record_require)
     working = model._interpreter.begin_step(before, arguments)
     try:
-        body(working, **arguments)
+        model._interpreter.call(action, working, arguments, body)
     except (StepDisabled, Exception):  # noqa: BLE001 - something else also blocks the step
         return None
     return lines[0] if len(lines) == 1 and model._interpreter.make_state(working._working) != before else None

@@ -128,7 +128,8 @@ def note_store(place: StatePath, keys: tuple[Any, ...], value: Any) -> None:
     if place.types is None:
         return
     for key, part in _parts_to_follow(value):
-        note_store(place, (*keys, key), part)
+        if _may_contain_objects(part):
+            note_store(place, (*keys, _stored_key(place, keys, key)), part)
     if not _is_mutable_object(value):
         return
     target = StatePath(place.state, place.types, place.variable, (*place.keys, *keys))
@@ -144,6 +145,19 @@ def note_store(place: StatePath, keys: tuple[Any, ...], value: Any) -> None:
             source.log_move(source.state[source.variable])
 
 
+def _may_contain_objects(value: Any) -> bool:
+    return isinstance(value, Compound | tuple | list | dict) or dataclasses.is_dataclass(value)
+
+
+def _stored_key(place: StatePath, keys: tuple[Any, ...], key: Any) -> Any:
+    """Return the key of a component in the state. A tuple may be stored as a record, whose fields have names."""
+    owner = place.read()
+    for step in keys:
+        owner = owner._component(step)
+    fields = getattr(owner._type, "fields", None)
+    return list(fields)[key] if fields is not None and isinstance(key, int) else key
+
+
 def _parts_to_follow(value: Any) -> Iterable[tuple[Any, Any]]:
     """Return the components of a stored value that may be, or contain, objects with names of their own."""
     if isinstance(value, Compound):
@@ -152,7 +166,7 @@ def _parts_to_follow(value: Any) -> Iterable[tuple[Any, Any]]:
     if dataclasses.is_dataclass(value):
         return [(field.name, getattr(value, field.name)) for field in dataclasses.fields(value)]
     if isinstance(value, tuple | list):
-        return zip(getattr(value, "_fields", range(len(value))), value, strict=True)
+        return enumerate(value)
     return value.items() if isinstance(value, dict) else ()
 
 

@@ -215,7 +215,7 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     audit = result.audit
     if audit is not None:
         scope = "all" if audit.all else "a sample"
-        agreement = f"{scope}; Python agrees on {audit.successors:,} steps, z3 on {audit.z3_states:,}"
+        agreement = f"{scope}; the interpreter agrees on {audit.successors:,} steps, z3 on {audit.z3_states:,}"
         rows.append(("audited states", f"{audit.states:,}", agreement))
     return rows
 

@@ -90,7 +90,7 @@ class CheckOptions:
         group=ENGINE,
     )
     audit: bool = option(
-        "--audit", "Cross-check the compiled search against native Python and z3.", default=False, group=ENGINE
+        "--audit", "Cross-check the compiled search against plain Python and z3.", default=False, group=ENGINE
     )
     threads: str | None = option(
         "--threads", "Number of search threads.  [default: one per CPU]", metavar="N", group=ENGINE, rerun=False

@@ -1,4 +1,4 @@
-"""A second opinion on small searches, in plain Python.
+"""A second opinion on a search, from the model's own functions on plain Python objects.
 
-This package uses only the interpreter. It must not import the compiler, the code generator or the search.
+This package must not import the compiler, the code generator or the search.
 """

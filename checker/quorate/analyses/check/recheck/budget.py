@@ -1,4 +1,4 @@
-"""A limit on the interpreter's work that does not depend on the machine."""
+"""A limit on the recheck's work that does not depend on the machine."""
 
 from __future__ import annotations
 
@@ -6,10 +6,12 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from quorate.execution.plain_python import PlainInterpreter
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.actions import Action
 from quorate.language.declarations import Declaration
-from quorate.language.interpreter import Interpreter
+from quorate.language.model import Model
+from quorate.language.objects.step import ObjectStep
 from quorate.language.state import State
 
 CALL_COST = 3
@@ -28,6 +30,7 @@ class RecheckBudget:
     """The units of work that remain."""
 
     def __init__(self, units: int, deadline: Deadline) -> None:
+        self.total = units
         self.remaining = units
         self.deadline = deadline
         self.is_cut_short = False
@@ -52,28 +55,26 @@ class RecheckBudget:
             self.is_cut_short = True
             raise OutOfWork from None
 
+    def reduce_to(self, units: int) -> None:
+        self.remaining = min(self.remaining, units)
+        self._next_poll = min(self._next_poll, self.remaining)
+
     def require(self, units: float) -> None:
         """Raise OutOfWork unless this many units remain."""
         if units > self.remaining:
             raise OutOfWork
 
 
-class MeteredInterpreter(Interpreter):
-    """A copy of a model's interpreter that charges its work to a budget."""
+class MeteredInterpreter(PlainInterpreter):
+    """An interpreter on plain objects that charges its work to a budget."""
 
-    def __init__(self, original: Interpreter, budget: RecheckBudget) -> None:
-        vars(self).update(vars(original))
+    def __init__(self, model: Model, budget: RecheckBudget) -> None:
+        super().__init__(model)
         self.budget = budget
 
-    def at(self, state: State, *, frozen: bool = True) -> Any:
+    def new_step(self, view: Any) -> ObjectStep:
         self.budget.start_call()
-        view = super().at(state, frozen=frozen)
-        vars(view)["_interpreter"] = self
-        return view
-
-    def read(self, view: Any, declared: Declaration) -> Any:
-        self.budget.spend(1)
-        return super().read(view, declared)
+        return _MeteredStep(view, is_lazy=False)
 
     def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
         # The interpreter lists all values of an argument before it tries the first.
@@ -81,3 +82,9 @@ class MeteredInterpreter(Interpreter):
             if name not in action.contents:
                 self.budget.spend(kind.cardinality // VALUES_PER_UNIT)
         return super().choices(action, state)
+
+
+class _MeteredStep(ObjectStep):
+    def read(self, view: Any, declared: Declaration) -> Any:
+        self._base.budget.spend(1)
+        return super().read(view, declared)

@@ -1,28 +1,35 @@
-"""The comparison of a search's result with an exploration by the interpreter."""
+"""The comparison of a search's result with plain Python: of all its states if they are few, and else of a sample."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
-from typing import Literal, NoReturn
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from itertools import pairwise
+from typing import Literal
 
 from quorate.analyses.check.recheck.budget import CALL_COST, OutOfWork, RecheckBudget
-from quorate.analyses.check.recheck.state_space import LazyStateSpace
-from quorate.data.errors import BUG_REPORT_HINT, InternalError
-from quorate.data.results import CheckResult, Recheck
-from quorate.data.verdict import Holds, HoldsWithinBounds
+from quorate.analyses.check.recheck.sampling import SearchView, StateComparison, ViolationFound, disagree
+from quorate.analyses.check.recheck.state_space import BeyondPython, LazyStateSpace
+from quorate.analyses.check.recheck.violations import PlainViolation, SafetyClaims, counterexample
+from quorate.data.reasons.inconclusive import StoppedAtViolation
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Recheck, fault_result
+from quorate.data.trace import Trace
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated, worst_verdict
 from quorate.execution.conditions import ConditionError
 from quorate.host.deadline import DeadlineExceeded
-from quorate.language.generated_steps import with_lock_cycle_check
+from quorate.language.generated_steps import NO_LOCK_CYCLE, with_lock_cycle_check
 from quorate.language.model import Model
-from quorate.language.processes.declarations import DONE, ProcessLabel
 from quorate.language.properties.base import Property
-from quorate.language.state import State
-from quorate.language.types import MapValue
 
 DEFAULT_WORK = 50_000
 """The budget of a recheck: about 0.2 seconds."""
+WARNED_WORK = 10 * DEFAULT_WORK
+"""The budget if a warning says that compiled code may differ from Python."""
 AUDIT_WORK = 100 * DEFAULT_WORK
+SAMPLE_WORK = DEFAULT_WORK // 4
+"""The part of the default budget that goes into a sample."""
 FORECAST_SHARE = 0.7
 """The share of the average cost so far that later states are assumed to need."""
 
@@ -31,92 +38,190 @@ Counted = Literal["all states", "some transient states", "reduced states", "a pa
 
 
 def recheck(
-    model: Model, selected: Sequence[Property], result: CheckResult, counted: Counted, budget: RecheckBudget
-) -> Recheck | None:
-    """Confirm the properties that hold in `result`, and its state count. Return None if it claims neither.
+    model: Model,
+    selected: Sequence[Property],
+    result: CheckResult,
+    counted: Counted,
+    budget: RecheckBudget,
+    *,
+    search: SearchView | None = None,
+    warned: Collection[str] = (),
+    find_lasso: Callable[[Property], Trace | None] = lambda prop: None,
+) -> CheckResult:
+    """Return a result with its `recheck`, and with any violation that only plain Python has.
 
-    Raises InternalError if the interpreter disagrees.
+    `warned` names the actions that may differ from compiled code. `find_lasso` returns the counterexample in plain
+    Python of a temporal property. Raises InternalError for a difference that no warning explains.
     """
     start = time.perf_counter()
-    holding = {item.name for item in result.properties if isinstance(item.verdict, Holds | HoldsWithinBounds)}
-    # The witness of a reachability property has been replayed already.
-    claimed = [prop for prop in selected if prop.name in holding and prop.kind != "reachable"]
-    if counted in ("a part", "reduced states") and not claimed:
-        return None
+    run = _RecheckRun(model, selected, result, counted, budget, search, warned)
+    is_complete = False
+    violation: Trace | None = None
     try:
-        budget.require(CALL_COST * (result.states.generated + result.states.distinct * len(claimed)))
-        space = LazyStateSpace(model, budget, with_fairness=any(prop.is_temporal for prop in claimed))
         with budget.deadline.activate():
-            if counted != "a part":
-                _confirm_safety(space, claimed, result, counted)
-            _confirm_liveness(space, [prop for prop in claimed if prop.is_temporal], result)
-    except (OutOfWork, DeadlineExceeded) as stop:
-        is_cut_short = budget.is_cut_short or isinstance(stop, DeadlineExceeded)
-        return Recheck(is_complete=False, seconds=time.perf_counter() - start, is_cut_short=is_cut_short)
+            run.confirm_counterexamples()
+            if not run.has_claims:
+                return result
+            is_complete = run.confirm_safety() and run.confirm_liveness()
+    except (OutOfWork, BeyondPython):
+        pass
+    except DeadlineExceeded:
+        budget.is_cut_short = True
     except ConditionError as error:
-        _disagree(error.message)
-    return Recheck(is_complete=True, seconds=time.perf_counter() - start)
+        # A constraint or a temporal condition has no value.
+        if not warned:
+            disagree(error.message)
+        run.comparison.differing.update(warned)
+    except ViolationFound as found:
+        violation = _confirmed_counterexample(model, run.space, found.violation)
+    except _LivenessViolated as found:
+        violation = (find_lasso(found.prop) if warned else None) or disagree(f"{found.prop.name} does not hold")
+    comparison = run.comparison
+    seconds = time.perf_counter() - start
+    differing = tuple(sorted(comparison.differing))
+    outcome = Recheck(is_complete, seconds, budget.is_cut_short, len(comparison.compared), differing)
+    return replace(result if violation is None else _with_violation(result, violation), recheck=outcome)
 
 
-def _confirm_safety(space: LazyStateSpace, claimed: Sequence[Property], result: CheckResult, counted: Counted) -> None:
-    passed = [item for item in result.properties if isinstance(item.verdict, Holds | HoldsWithinBounds)]
-    has_no_deadlock = any(item.kind == "deadlock" for item in passed)
-    conditions = with_lock_cycle_check(space.model, tuple(claimed), deadlock=has_no_deadlock)
-    is_reduced = counted == "reduced states"
-    may_fail = is_reduced or any(item.kind == "fault" for item in result.properties)
-    late_bound = space.model._meta.late_bound if counted == "some transient states" else None
-    distinct = result.states.distinct
-    units = space.budget.remaining
-    total = 0
-    transient = 0
-    for total, state in enumerate(space.reachable(), 1):
-        successors = space.successors(state)
-        is_transient = late_bound is not None and late_bound.is_transient(state)
-        # In a transient state, the search need not try the steps that `late=` would prune.
-        if successors.failure is not None and not may_fail and not is_transient:
-            _disagree(successors.failure, state)
-        if successors.is_pruned and not result.cuts and not is_reduced:
-            _disagree("a bound prunes a step", state)
-        if has_no_deadlock and _is_deadlock(space, state):
-            _disagree("there is a deadlock", state)
-        for prop in conditions:
-            if not _holds_from(space, prop, state):
-                _disagree(f"{prop.name} is violated", state)
-        transient += is_transient
-        # Give up as soon as the cost so far shows that the remaining states will not fit.
-        average_cost = (units - space.budget.remaining) / total
-        space.budget.require(average_cost * (distinct - total) * FORECAST_SHARE)
-    if not is_reduced and not total - transient <= distinct <= total:
-        _disagree(f"there are {total:,} states, not {distinct:,}")
+class _LivenessViolated(Exception):  # noqa: N818 - control flow, not an error
+    def __init__(self, prop: Property) -> None:
+        super().__init__(prop.name)
+        self.prop = prop
 
 
-def _is_deadlock(space: LazyStateSpace, state: State) -> bool:
-    """Return True if a state has no step, unless the model has processes and all of them are done."""
-    successors = space.successors(state)
-    if successors.steps or successors.is_pruned or successors.failure:
-        return False
-    cells = (cell for value in state._values for cell in (value.values() if isinstance(value, MapValue) else [value]))
-    labels = [cell for cell in cells if isinstance(cell, ProcessLabel)]
-    return not labels or any(label != DONE for label in labels)
+class _RecheckRun:
+    def __init__(
+        self,
+        model: Model,
+        selected: Sequence[Property],
+        result: CheckResult,
+        counted: Counted,
+        budget: RecheckBudget,
+        search: SearchView | None,
+        warned: Collection[str],
+    ) -> None:
+        self.result = result
+        self.counted = counted
+        self.budget = budget
+        self.warned = warned
+        self.selected = selected
+        # A step that only plain Python takes can also violate a property that the search could not exercise.
+        passing = (Holds, HoldsWithinBounds, Vacuous) if warned else (Holds, HoldsWithinBounds)
+        passed = [item for item in result.properties if isinstance(item.verdict, passing)]
+        # The witness of a reachability property has been replayed already.
+        names = {item.name for item in passed if item.kind != "reachable"}
+        self.claimed = [prop for prop in selected if prop.name in names]
+        self.temporal = [prop for prop in self.claimed if prop.is_temporal]
+        self.has_claims = bool(self.claimed) or counted not in ("a part", "reduced states")
+        has_no_deadlock = any(item.kind == "deadlock" for item in passed)
+        safety = tuple(prop for prop in self.claimed if not prop.is_temporal)
+        may_fail = counted == "reduced states" or any(item.kind == "fault" for item in result.properties)
+        claims = SafetyClaims(
+            with_lock_cycle_check(model, safety, deadlock=has_no_deadlock), has_no_deadlock, not may_fail
+        )
+        self.space = LazyStateSpace(model, budget, with_fairness=bool(self.temporal))
+        self.comparison = StateComparison(model, self.space, claims, search, warned)
+
+    def confirm_counterexamples(self) -> None:
+        """Take the steps of each counterexample. With warnings, the search has already compared them."""
+        verdicts = (item.verdict for item in (() if self.warned else self.result.properties))
+        for trace in (verdict.trace for verdict in verdicts if isinstance(verdict, Violated)):
+            states = [self.space.interpreter.state_from_data(step.state) for step in trace.steps]
+            for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True):
+                if not self.space.has_step(old, new, step.action):
+                    disagree(f"the counterexample cannot take the step {step.action}", old)
+            for prop in self.selected:
+                is_subject = prop.is_any_invariant and (prop.name, prop.kind) == (trace.property, trace.kind)
+                if is_subject and self.space.holds(prop, *states[-1 - prop.is_step_invariant :]):
+                    disagree(f"the counterexample does not violate {prop.name}", states[-1])
+
+    def confirm_safety(self) -> bool:
+        """Compare all states if the budget allows it, and otherwise a sample. Return True for the former."""
+        if self.counted == "a part":
+            return True
+        try:
+            states = self.result.states
+            self.budget.require(CALL_COST * (states.generated + states.distinct * len(self.claimed)))
+            self._compare_all_states()
+        except OutOfWork:
+            if self.budget.is_cut_short:
+                raise
+            if self.budget.total <= DEFAULT_WORK:
+                self.budget.reduce_to(SAMPLE_WORK)
+            with suppress(OutOfWork):
+                self.comparison.sample(self.result.states.depth)
+            return False
+        return True
+
+    def _compare_all_states(self) -> None:
+        space = self.space
+        late_bound = space.model._meta.late_bound if self.counted == "some transient states" else None
+        distinct = self.result.states.distinct
+        units = self.budget.remaining
+        total = 0
+        transient = 0
+        pruned = None
+        for total, state in enumerate(space.reachable(), 1):
+            self.comparison.check(state)
+            if self.warned:
+                self.comparison.has_other_steps(state)
+            if pruned is None and space.successors(state).is_pruned:
+                pruned = state
+            transient += late_bound is not None and late_bound.is_transient(state)
+            # Give up as soon as the cost so far shows that the remaining states will not fit.
+            average_cost = (units - self.budget.remaining) / total
+            self.budget.require(average_cost * (distinct - total) * FORECAST_SHARE)
+        if self.counted == "reduced states":
+            return
+        has_other_bounds = pruned is not None and not self.result.cuts
+        has_other_count = not total - transient <= distinct <= total
+        if self.warned and (has_other_bounds or has_other_count):
+            # The successors of each state have been compared, which leaves the initial states and pruned steps.
+            self.comparison.differing = self.comparison.differing or set(self.warned)
+        elif has_other_bounds:
+            disagree("a bound prunes a step", pruned)
+        elif has_other_count:
+            disagree(f"there are {total:,} states, not {distinct:,}")
+
+    def confirm_liveness(self) -> bool:
+        for prop in self.temporal:
+            # Imported lazily because most checks have no temporal property.
+            from quorate.analyses.check.recheck.temporal import temporal_property_holds
+
+            # The search reports the fairness that it needed, but plain Python may take other steps.
+            fairness = self.result.properties[prop.name].fairness
+            assumed = {fair.action for fair in fairness}
+            if self.warned:
+                assumed = {spec.name for spec in self.space.model._meta.fairness}
+            if not temporal_property_holds(self.space, prop, assumed):
+                raise _LivenessViolated(prop)
+        return True
 
 
-def _holds_from(space: LazyStateSpace, prop: Property, state: State) -> bool:
-    """Return False if a state violates an invariant, or one of its steps violates a step invariant."""
-    if prop.is_step_invariant:
-        return all(space.holds(prop, state, target) for target, _ in space.successors(state).steps)
-    return prop.is_temporal or space.holds(prop, state)
+def _confirmed_counterexample(model: Model, space: LazyStateSpace, violation: PlainViolation) -> Trace:
+    """Return the trace of a violation. If it does not depend on shared objects, the search should have found it."""
+    # Imported lazily, because most rechecks find nothing.
+    from quorate.execution.rerun import replay_trace
+    from quorate.execution.rerun_outcome import Still
+
+    if violation.prop is NO_LOCK_CYCLE:
+        violation = PlainViolation("deadlock", violation.state)
+    trace = counterexample(space, violation)
+    if isinstance(replay_trace(model, trace).outcome, Still):
+        disagree(str(violation), violation.state)
+    return trace
 
 
-def _confirm_liveness(space: LazyStateSpace, claimed: Sequence[Property], result: CheckResult) -> None:
-    for prop in claimed:
-        # Imported lazily because most checks have no temporal property.
-        from quorate.analyses.check.recheck.temporal import temporal_property_holds
+def _with_violation(result: CheckResult, trace: Trace) -> CheckResult:
+    """Return the result of a search that has stopped at a counterexample."""
+    violated = Violated(trace)
 
-        reported = {fair.action for fair in result.properties[prop.name].fairness}
-        if not temporal_property_holds(space, prop, reported):
-            _disagree(f"{prop.name} does not hold")
+    def updated(item: PropertyResult) -> PropertyResult:
+        if (item.name, item.kind) == (trace.property, trace.kind) or item.kind == trace.kind == "deadlock":
+            return PropertyResult(item.name, item.kind, violated, item.doc)
+        if isinstance(item.verdict, Violated | Inconclusive):
+            return item
+        return PropertyResult(item.name, item.kind, Inconclusive(StoppedAtViolation()), item.doc)
 
-
-def _disagree(detail: str, state: State | None = None) -> NoReturn:
-    where = "" if state is None else f"\nin the state:\n{state}"
-    raise InternalError(f"the recheck disagrees with the search: in CPython, {detail}{where}", hint=BUG_REPORT_HINT)
+    properties = [*map(updated, result.properties), *([fault_result(trace)] if trace.kind == "fault" else [])]
+    return replace(result, verdict=worst_verdict((violated, result.verdict)), properties=PropertyResults(properties))

@@ -1,13 +1,17 @@
-"""The state graph of a model, computed on demand by the interpreter."""
+"""The state graph of a model, computed on demand in plain Python."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator
+import functools
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from quorate.analyses.check.recheck.budget import MeteredInterpreter, RecheckBudget
-from quorate.execution.conditions import condition_holds
+from quorate.data.errors import LoadError
+from quorate.data.trace import Fault
+from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.execution.plain_python import in_plain_python, is_beyond_python
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 
@@ -26,36 +30,80 @@ class Successors:
 
     steps: list[tuple[State, frozenset[FairSteps]]] = field(default_factory=list)
     enabled: set[FairSteps] = field(default_factory=set)
+    by_action: list[tuple[str, State]] = field(default_factory=list)
     is_pruned: bool = False
-    failure: str | None = None
+    failure: Fault | None = None
+
+
+class BeyondPython(BaseException):
+    """The end of a recheck at a step that plain Python cannot run (see `is_beyond_python`)."""
 
 
 class LazyStateSpace:
-    """The states of a model. Methods raise OutOfWork, and ConditionError if a condition has no value."""
+    """The states of a model in plain Python. `parents` has a predecessor of each that has been reached, or None.
+
+    Methods raise OutOfWork and BeyondPython, and ConditionError if a condition has no value.
+    """
 
     def __init__(self, model: Model, budget: RecheckBudget, *, with_fairness: bool) -> None:
-        self.model = model
+        self.model = in_plain_python(model, functools.partial(MeteredInterpreter, budget=budget))
         self.budget = budget
-        self.interpreter = MeteredInterpreter(model._interpreter, budget)
+        self.interpreter = self.model._interpreter
+        self.parents: dict[State, State | None] = {}
         self._fairness = model._meta.fairness if with_fairness else ()
         self._constraints = model._meta.constraints()
         self._actions = {action.name: action for action in model._meta.actions}
         self._successors: dict[State, Successors] = {}
-        self.initial = list(filter(self._is_within_constraints, self.interpreter.iter_initial_states()))
+
+    @functools.cached_property
+    def initial(self) -> list[State]:
+        try:
+            return list(filter(self._is_within_constraints, self.interpreter.iter_initial_states()))
+        except ConditionError:
+            raise
+        except LoadError:
+            # An `@init` fails, and a trace cannot show that.
+            raise BeyondPython from None
 
     def holds(self, condition: Callable[..., Any], *states: State) -> bool:
-        return condition_holds(condition, *map(self.interpreter.at, states))
+        try:
+            return condition_holds(condition, *map(self.interpreter.at, states))
+        except ConditionError as error:
+            if is_beyond_python(error.fault):
+                raise BeyondPython from None
+            raise
 
-    def reachable(self) -> Iterator[State]:
-        """Yield each reachable state, in breadth-first order."""
-        queue = list(self.initial)
+    def reachable(self, roots: Sequence[State] | None = None) -> Iterator[State]:
+        """Yield each state that is reachable from the `roots`, by default the initial states, breadth first."""
+        queue = list(self.initial if roots is None else roots)
         seen = set(queue)
+        for root in queue:
+            self.parents.setdefault(root, None)
         for state in queue:
             yield state
-            for target, _ in self.successors(state).steps:
+            for target in self.targets(state):
                 if target not in seen:
                     seen.add(target)
                     queue.append(target)
+                    self.parents.setdefault(target, state)
+
+    def path_to(self, state: State) -> list[State]:
+        path = [state]
+        while (parent := self.parents[path[-1]]) is not None:
+            path.append(parent)
+        return path[::-1]
+
+    def targets(self, state: State) -> list[State]:
+        return [target for target, _ in self.successors(state).steps]
+
+    def has_step(self, old: State, new: State, action: str | None) -> bool:
+        return any(step.state == new for step in self._transitions(old, action))
+
+    def _transitions(self, state: State, action: str | None = None) -> Iterator[Transition]:
+        for step in self.interpreter.transitions(state, only=action):
+            if step.fault is not None and is_beyond_python(step.fault):
+                raise BeyondPython
+            yield step
 
     def successors(self, state: State) -> Successors:
         if state not in self._successors:
@@ -64,10 +112,10 @@ class LazyStateSpace:
 
     def _expand(self, state: State) -> Successors:
         result = Successors()
-        for step in self.interpreter.transitions(state):
+        for step in self._transitions(state):
             self.budget.spend(len(state))
             if step.fault is not None:
-                result.failure = f"{step.action} fails ({step.fault.message})"
+                result.failure = result.failure or step.fault
                 continue
             # As in TLA+, a step that changes nothing is neither enabled nor taken. A pruned step is enabled.
             stutters = step.state is not None and step.state._is_identical(state)
@@ -75,6 +123,7 @@ class LazyStateSpace:
             result.enabled |= fairness
             if step.state is not None and self._is_within_constraints(step.state):
                 result.steps.append((step.state, fairness))
+                result.by_action.append((step.action, step.state))
             else:
                 result.is_pruned = True
         return result

@@ -1,0 +1,1 @@
+"""Steps and properties on plain Python objects. Start with `step.py`."""

@@ -1,0 +1,240 @@
+"""The lists, sets and dicts that stand for the collections of the state.
+
+They are thin subclasses, which add only what the language documents: a `Seq` also passes for a tuple, a `Set` iterates
+in the order of its type, and any value can be an element of a set. Identity and changes in place are Python's own.
+"""
+
+from __future__ import annotations
+
+import bisect
+import copy
+import functools
+import operator
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, Protocol, Self
+
+from quorate.language.types import ModelFault, Type, to_hashable, untyped_sort_key
+
+
+class Elements(Protocol):
+    """The conversion of the elements of a set or a bag."""
+
+    kind: Type
+    has_objects: bool
+
+    def build(self, value: Any) -> Any: ...
+
+
+class List(list[Any]):
+    """A `Seq`."""
+
+    __slots__ = ()
+    python_type: type = list
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(tuple(map(to_hashable, self)))
+
+    def __getitem__(self, index: Any) -> Any:
+        item = super().__getitem__(index)
+        return type(self)(item) if isinstance(index, slice) else item
+
+    def __add__(self, other: Any) -> Any:
+        return type(self)((*self, *other)) if isinstance(other, list | tuple) else NotImplemented
+
+    def __radd__(self, other: Any) -> Any:
+        return type(self)((*other, *self)) if isinstance(other, list | tuple) else NotImplemented
+
+    def __mul__(self, count: Any) -> Any:
+        return type(self)(super().__mul__(count))
+
+    def _compare(self, other: Any, test: Callable[[Any, Any], bool]) -> Any:
+        return test(tuple(self), tuple(other)) if isinstance(other, list | tuple) else NotImplemented
+
+    __eq__ = functools.partialmethod(_compare, test=operator.eq)  # type: ignore[assignment]
+    __ne__ = functools.partialmethod(_compare, test=operator.ne)  # type: ignore[assignment]
+    __lt__ = functools.partialmethod(_compare, test=operator.lt)  # type: ignore[assignment]
+    __le__ = functools.partialmethod(_compare, test=operator.le)  # type: ignore[assignment]
+    __gt__ = functools.partialmethod(_compare, test=operator.gt)  # type: ignore[assignment]
+    __ge__ = functools.partialmethod(_compare, test=operator.ge)  # type: ignore[assignment]
+
+
+class TupleList(List):
+    """A `Seq` that is declared or assigned as a tuple, so that `+=` with another tuple leaves it unchanged."""
+
+    __slots__ = ()
+    python_type = tuple
+
+    def __iadd__(self, other: Any) -> Self:
+        return self + other if isinstance(other, tuple | TupleList) else super().__iadd__(other)  # type: ignore[no-any-return]
+
+
+def _member(elements: Elements, item: Any) -> Any:
+    """Return the form in which a set or a bag holds an item. Python cannot hash a mutable one, so that is a copy."""
+    if not elements.has_objects:
+        return item
+    try:
+        value = elements.kind.check(item)
+    except ModelFault:
+        return to_hashable(item)
+    return value if elements.kind.is_mutable else elements.build(value)
+
+
+def _in_order(elements: Elements, members: Iterable[Any]) -> list[Any]:
+    """Return the items of a set or a bag in the order of their type."""
+    kind = elements.kind
+    members = list(members)
+    try:
+        values = sorted(map(kind.check, members), key=kind.sort_key)
+    except ModelFault:
+        # A set operation may produce elements outside the type.
+        return sorted(members, key=untyped_sort_key)
+    return list(map(elements.build, values)) if elements.has_objects else values
+
+
+class Set(set[Any]):
+    """A `Set`."""
+
+    __slots__ = ("_elements",)
+    python_type: type = set
+
+    def __init__(self, elements: Elements, members: Iterable[Any]) -> None:
+        super().__init__(members)
+        self._elements = elements
+
+    @classmethod
+    def of(cls, elements: Elements, items: Iterable[Any]) -> Self:
+        return cls(elements, (_member(elements, item) for item in items) if elements.has_objects else items)
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(frozenset(self))
+
+    def __iter__(self) -> Iterator[Any]:
+        return checking_size(self, _in_order(self._elements, super().__iter__()))
+
+    def __contains__(self, item: Any) -> bool:
+        return super().__contains__(_member(self._elements, item))
+
+    def add(self, item: Any) -> None:
+        super().add(_member(self._elements, item))
+
+    def discard(self, item: Any) -> None:
+        super().discard(_member(self._elements, item))
+
+    def remove(self, item: Any) -> None:
+        if item not in self:
+            raise KeyError(f"{item!r} is not in the set")
+        self.discard(item)
+
+    def pop(self) -> Any:
+        if not self:
+            raise ModelFault("empty", "pop from an empty set")
+        first = next(iter(self))
+        self.discard(first)
+        return first
+
+    def copy(self) -> Set:
+        return Set(self._elements, self)
+
+    def __copy__(self) -> Self:
+        return type(self)(self._elements, self)
+
+    def __deepcopy__(self, memo: Any) -> Self:
+        return copy.copy(self)
+
+    def __repr__(self) -> str:
+        return f"{{{', '.join(map(repr, self))}}}"
+
+
+def _set_method(name: str) -> Callable[..., Any]:
+    """Wrap a method of `set` so that it accepts unhashable elements, and returns a `Set` in place of a new set."""
+    method = getattr(set, name)
+    is_operator = name.startswith("__")
+
+    def call(self: Set, *others: Any) -> Any:
+        if self._elements.has_objects and (not is_operator or isinstance(others[0], set | frozenset)):
+            others = tuple(Set.of(self._elements, other) for other in others)
+        result = method(self, *others)
+        return type(self)(self._elements, result) if type(result) is set else result
+
+    return call
+
+
+_SET_OPERATORS = ("or", "and", "sub", "xor")
+for _name in (
+    *(f"__{prefix}{name}__" for name in _SET_OPERATORS for prefix in ("", "r", "i")),
+    *("union", "intersection", "difference", "symmetric_difference", "issubset", "issuperset", "isdisjoint"),
+    *("update", "intersection_update", "difference_update", "symmetric_difference_update"),
+):
+    setattr(Set, _name, _set_method(_name))
+
+
+class FrozenSet(Set):
+    """A `Set` that is declared or assigned as a frozenset, so that `|=` leaves it unchanged."""
+
+    __slots__ = ()
+    python_type = frozenset
+    __ior__ = Set.__or__  # type: ignore[assignment]
+    __iand__ = Set.__and__  # type: ignore[assignment]
+    __isub__ = Set.__sub__  # type: ignore[assignment]
+    __ixor__ = Set.__xor__  # type: ignore[assignment]
+
+
+def checking_size(original: Any, items: Iterable[Any]) -> Iterator[Any]:
+    """Iterate over the ordered `items` of a set, and fail as Python does if the set changes its size meanwhile."""
+    size = len(original)
+    for item in items:
+        yield item
+        if len(original) != size:
+            raise RuntimeError("Set changed size during iteration")
+
+
+class Bag(list[Any]):
+    """A `Bag`, as a sorted list. Python has no such class, and a loop over this one sees the elements at its start."""
+
+    __slots__ = ("_elements",)
+    python_type: type = list
+
+    def __init__(self, elements: Elements, items: Iterable[Any]) -> None:
+        super().__init__(_member(elements, item) for item in _in_order(elements, items))
+        self._elements = elements
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(tuple(super().__iter__()))
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(_in_order(self._elements, super().__iter__()))
+
+    def __contains__(self, item: Any) -> bool:
+        return self.count(item) > 0
+
+    def count(self, item: Any) -> int:
+        return super().count(_member(self._elements, item))
+
+    def add(self, item: Any) -> None:
+        kind = self._elements.kind
+        bisect.insort(self, _member(self._elements, item), key=lambda member: kind.sort_key(kind.check(member)))
+
+    def discard(self, item: Any) -> None:
+        if item in self:
+            super().remove(_member(self._elements, item))
+
+    def remove(self, item: Any) -> None:
+        if item not in self:
+            raise KeyError(f"{item!r} is not in the bag")
+        self.discard(item)
+
+    def __copy__(self) -> Bag:
+        return Bag(self._elements, self)
+
+    def __deepcopy__(self, memo: Any) -> Bag:
+        return copy.copy(self)
+
+
+class Dict(dict[Any, Any]):
+    """A `Map`."""
+
+    __slots__ = ()
+    python_type: type = dict
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(tuple(map(to_hashable, self.values())))
