@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from quorate.data.errors import LoadError, join_names
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
+from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.timers import Timer
 from quorate.language.types.base import Type
 from quorate.language.types.sets import SetType
@@ -86,12 +87,17 @@ def _was_misenumerated(kind: Type) -> bool:
     return any(0 < part.max_elements < part.element.cardinality - 1 for part in sets)
 
 
+def _duplicates_in_order(model: Model) -> bool:
+    return any(isinstance(kind, DuplicatingNetworkType) for kind in model._meta.variables.values())
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
     Correction("crashed-timers", "1.0.0", "the timers of crashed nodes", _has_timers_and_crashes, forces_restart=True),
     Correction("bases", "1.0.0", "inheritance from several bases", _inherits_several_lists, forces_restart=False),
     Correction("init-sets", "1.1.0", "the sets that @init lists", _init_lists_bounded_sets, forces_restart=True),
+    Correction("fifo-duplicates", "1.3.0", "duplicates in FIFO networks", _duplicates_in_order, forces_restart=True),
 )
 
 

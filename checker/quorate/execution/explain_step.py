@@ -24,6 +24,7 @@ from quorate.language.display_hints import recorded_step_title
 from quorate.language.generated_steps import client_positions, step_label, step_labels, transaction_of
 from quorate.language.late_messages import DeliveryPending, guard_span
 from quorate.language.model import Model, as_model_instance, iter_initial_states
+from quorate.language.networks import QueueFull
 from quorate.language.parsing.steps import ParsedCall
 from quorate.language.processes.declarations import Process
 from quorate.language.runtime_errors import fault_from_exception
@@ -178,6 +179,8 @@ def _explain_guard(stop: BaseException) -> Reason:
     """Explain the false condition of the `require` or `within` that raised `stop`."""
     if isinstance(stop, DeliveryPending):
         return Reason(f"len(self.{stop.bound.network}) <= {stop.bound.limit}", "late= requires a delivery first")
+    if isinstance(stop, QueueFull):
+        return Reason("the queue is full", "with duplicates=True, capacity= bounds the search")
     for frame, span in _model_frames(stop):
         node = _node_at(span, ast.Call)
         if isinstance(node, ast.Call) and node.args:

@@ -10,6 +10,7 @@ from typing import Any, TypeAlias
 
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.language.actions import Action
+from quorate.language.duplicating_networks import is_duplicate_delivery
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import BagValue, NetworkType, NetworkValue, RecordValue
@@ -117,6 +118,7 @@ def _handlers(model: Model) -> list[Action]:
         action
         for action in model._meta.actions
         if action.message is not None and action.name not in model.fault_actions
+        if not is_duplicate_delivery(model, action.name)
     ]
 
 

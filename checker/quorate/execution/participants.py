@@ -28,6 +28,7 @@ from quorate.execution.state_accesses import accessed_nodes
 from quorate.execution.tagged_records import tagged_record_variables
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.display_hints import hidden_variables, title_in_trace
+from quorate.language.duplicating_networks import is_duplicate_delivery
 from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
@@ -193,6 +194,8 @@ class Participants:
 
     def _fault_kind(self, name: str) -> str | None:
         """Return the kind of environment fault that the named action injects, or None for an ordinary action."""
+        if is_duplicate_delivery(self._model, name):
+            return "repeat"
         return (
             "loss" if name in loss_actions(self._model._meta.variables) else type(self._model).fault_actions.get(name)
         )

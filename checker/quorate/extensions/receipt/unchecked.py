@@ -10,6 +10,7 @@ from quorate.extensions.receipt.receipt_caveats import FAULT_CAVEATS, FaultNotMo
 from quorate.language.declarations import Declaration, Int
 from quorate.language.faults.injection import with_faults
 from quorate.language.model import Model, user_classes
+from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.node_declarations import Node, Party
 from quorate.language.params import Expression
 from quorate.language.source.locations import find_declaration
@@ -39,6 +40,9 @@ def untested_faults(model: Model) -> Iterator[FaultNotModeled]:
     included = {"duplication" if kind == "repeat" else kind for kind in model.fault_actions.values()}
     if all(kind.loss or kind.form == "set" for kind in model._meta.variables.values() if isinstance(kind, NetworkType)):
         included.add("loss")
+    networks = [kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType)]
+    if all(kind.form == "set" or isinstance(kind, DuplicatingNetworkType) for kind in networks):
+        included.add("duplication")
     node_types = model._declarations(Node)
     for kind in FAULT_CAVEATS:
         # With several node types, a crash or a partition has to name one.

@@ -1,0 +1,63 @@
+"""Lowering of the accesses to one queue of a FIFO network, including those that `duplicates=True` adds."""
+
+from __future__ import annotations
+
+import ast
+
+from quorate.compiler import ir
+from quorate.compiler.lowering.coercion import BOOL
+from quorate.compiler.lowering.collections import length_of
+from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.conversion import has_type
+from quorate.compiler.lowering.values import convert, lower_value
+from quorate.language.networks import DuplicatingNetworkType
+from quorate.language.types import IntType, MapType, NetworkType, RecordType, SeqType, UnionType
+
+
+def queue_of(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: NetworkType, node: ast.AST) -> ir.Target:
+    """Return the queue of the (src, dst) link of a message, which has a single record type."""
+    record = message.type
+    contents = kind.contents
+    assert isinstance(record, RecordType)
+    assert isinstance(contents, MapType)
+    ends = tuple(ir.Field(record.fields[end], message, end) for end in ("src", "dst"))
+    link = convert(ctx, ir.Make(kind.link_type(record), ends), contents.key_type, node)
+    return ir.Target(contents.value_type, network.variable, ((link, ctx.new_site("key", node)),))
+
+
+def capacity_bound(ctx: LoweringContext, kind: NetworkType, queue: ir.Target, node: ast.AST) -> tuple[ir.Guard, ...]:
+    """Return the guard that prunes a send to a full queue, or none if such a send is an error."""
+    if not isinstance(kind, DuplicatingNetworkType):
+        return ()
+    assert isinstance(queue.type, SeqType)
+    capacity = queue.type.max_len
+    limit = ir.Const(IntType(capacity, capacity), capacity)
+    has_room = ir.Operate(BOOL, "lt", (length_of(ctx, _read_queue(kind, queue)), limit))
+    return (ir.Guard("within", has_room, ctx.new_site("within", node, is_written=False)),)
+
+
+def lower_put_back(ctx: LoweringContext, kind: NetworkType, network: ir.Target, node: ast.Call) -> list[ir.Statement]:
+    """Lower `network._put_back(m)`, which makes the received message the head of its queue again."""
+    received = lower_value(ctx, node.args[0])
+    if not isinstance(received.type, UnionType):
+        return [_prepend(ctx, received, network, kind, node)]
+    branches: list[ir.Statement] = []
+    for option in received.type.options:
+        message = ir.Convert(option, received, ctx.new_site("range", node))
+        branches.append(ir.Branch(has_type(received, option), (_prepend(ctx, message, network, kind, node),), ()))
+    return branches
+
+
+def _prepend(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: NetworkType, node: ast.AST) -> ir.Store:
+    queue = queue_of(ctx, message, network, kind, node)
+    assert isinstance(queue.type, SeqType)
+    element = queue.type.element
+    head = ir.Display(SeqType(element, 1), (convert(ctx, message, element, node),), ctx.new_site("capacity", node))
+    joined = ir.Operate(SeqType(element, queue.type.max_len + 1), "concat", (head, _read_queue(kind, queue)))
+    return ir.Store(queue, convert(ctx, joined, queue.type, node))
+
+
+def _read_queue(kind: NetworkType, queue: ir.Target) -> ir.Expr:
+    [step] = queue.path
+    assert not isinstance(step, str)
+    return ir.Index(queue.type, ir.Variable(kind.contents, queue.variable), *step)
