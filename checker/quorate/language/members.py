@@ -8,6 +8,17 @@ from typing import Any
 from quorate.language.actions import ActionDeclaration
 from quorate.language.properties.base import Property
 
+INSTANCE_STORES = frozenset({"__dict__", "__setattr__", "setattr", "vars"})
+"""The names through which a descriptor such as `functools.cached_property` stores a value in its instance."""
+
+
+def is_caching_descriptor(value: Any) -> bool:
+    """Return True for a property with a cached getter, and for a descriptor that stores into its instance when read."""
+    if isinstance(value, property) and hasattr(value.fget, "cache_info"):
+        return True
+    read = getattr(type(value), "__get__", None)
+    return isinstance(read, FunctionType) and not INSTANCE_STORES.isdisjoint(read.__code__.co_names)
+
 
 def method_function(member: Any) -> FunctionType | None:
     """Return the function that runs when code calls or reads an attribute, or None if there is none."""

@@ -159,7 +159,9 @@ def as_function_call(
     """
     assert isinstance(node.func, ast.Attribute)
     member = data_member(owner, node.func.attr)
-    if member is None or (node.func.attr in ("_replace", "count", "index") and not _is_own_method(member)):
+    # Records have built-in methods of these names, but a class may use one for a member of its own.
+    is_own = is_read or _is_own_method(member) or hasattr(member, "cache_info")
+    if member is None or (node.func.attr in ("_replace", "count", "index") and not is_own):
         return None
     if isinstance(member, property) and not is_read:
         message = f"{node.func.attr} is a property, and cannot be called"
