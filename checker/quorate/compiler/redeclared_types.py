@@ -30,6 +30,8 @@ class TypeClash:
     def hint(self, model: Model) -> str:
         """Suggest the variables to redeclare: those that hold a type other than the model's own of that name."""
         name = self.first.describe()
+        if any(getattr(kind, "python_class", None) for kind in (self.first, self.second)):
+            return "give the two types different names"
         stale = [kind for kind in (self.first, self.second) if not _denotes(model, type(model), kind)]
         holders = [
             variable for variable, kind in model._meta.variables.items() if any(t in stale for t in _named_parts(kind))
@@ -80,6 +82,8 @@ def _denotes(model: Model, owner: type, kind: Type) -> bool:
 
 def _origin(model: Model, kind: Type) -> str:
     """Describe a type by the class and the line that declare it, or else by its fields."""
+    if (cls := getattr(kind, "python_class", None)) is not None:
+        return f"the class {cls.__qualname__}"
     name = kind.describe()
     for owner in reversed(type(model).__mro__):
         if name in vars(owner) and _denotes(model, owner, kind):
