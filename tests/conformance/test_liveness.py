@@ -31,6 +31,7 @@ from quorate import (
     within,
 )
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
+from quorate.language.interpreter import Interpreter
 from quorate.language.state import Transition
 
 SIZE = 8
@@ -166,8 +167,22 @@ def placed(graph: Edges, model_class=Walk) -> Walk:
     for first in sorted(graph.start):
         state = {name: model.variables[name].check(value) for name, value in (values | {"here": first}).items()}
         initial.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
-    model._interpreter.initial_transitions = lambda: iter(initial)
+    vars(model)["_injected"] = initial
     return model
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _injected_initial_states():
+    """Make both the search and the recheck start from the states of `placed`."""
+    declared = Interpreter.initial_transitions
+
+    def initial_transitions(self, *arguments):
+        injected = vars(self.model).get("_injected")
+        return declared(self, *arguments) if injected is None else iter(injected)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Interpreter, "initial_transitions", initial_transitions)
+        yield
 
 
 NAMES = dict(zip(("comes", "comes_again", "comes_to_stay", "answered", "can_come"), KINDS, strict=True))

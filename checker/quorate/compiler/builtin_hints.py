@@ -28,7 +28,7 @@ MODULE_HINTS = {
     "asyncio": ASYNC_HINT, "threading": ASYNC_HINT, "concurrent": ASYNC_HINT, "multiprocessing": ASYNC_HINT,
     "queue": "declare a Seq(T, max_len, init=()) in the class body",
     "dataclasses": "construct a new record with all its fields: self.E(...)",
-    "copy": "use an assignment, which copies the value",
+    "copy": "copy each collection with set(...), list(...) or dict(...), and each object field by field",
     "os": IO_HINT, "io": IO_HINT, "pathlib": IO_HINT, "socket": IO_HINT, "urllib": IO_HINT, "http": IO_HINT,
     "json": IO_HINT, "sqlite3": IO_HINT, "subprocess": IO_HINT,
     "itertools": LOOP_HINT, "functools": LOOP_HINT, "operator": LOOP_HINT,

@@ -62,7 +62,7 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
     # Imported lazily for speed.
     from quorate.compiler.build import ModelBuild
 
-    model = model_for_trace(model, recorded)
+    model = model_for_trace(model, dataclasses.replace(recorded, only_in=""))
     build = ModelBuild(model)
     if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
         # Only instrumented code detects this error, and the fallback instruments it.

@@ -19,6 +19,7 @@ from types import FrameType
 from typing import Any, TypeAlias
 
 from quorate.data.errors import DeclarationError
+from quorate.language.declarations import Bool, Declaration
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.types.python_classes import field_names
 
@@ -60,6 +61,9 @@ class AnnotationScope:
         if self._is_own_constant(name):
             return vars(self._owner)[name]
         value, is_forward = self._lexical_value(name)
+        # `from quorate import *` also brings in names such as `Version`, which a model may give to a type of its own.
+        if _is_library_callable(value) and isinstance(_running_body().get(name), Declaration):
+            value = _MISSING
         candidates = [
             value,
             *(scope.values.get(name, _MISSING) for scope in self._outer if scope.is_class and scope.values),
@@ -103,6 +107,12 @@ class AnnotationScope:
     def _error(self, name: str, problem: str, hint: str) -> DeclarationError:
         label = f"{self._owner.__name__}.{self._field}"
         return DeclarationError("Q003", f"the type of {label} names {name}, which {problem}", hint)
+
+
+def _is_library_callable(value: Any) -> bool:
+    """Return True for a built-in function, and for a class or function of Quorate that is no complete type."""
+    is_quorate = inspect.isroutine(value) or (isinstance(value, type) and value is not Bool)
+    return inspect.isbuiltin(value) or (is_quorate and getattr(value, "__module__", "").startswith("quorate."))
 
 
 def _declared_fields(owner: type) -> tuple[str, ...]:

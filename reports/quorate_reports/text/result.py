@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from quorate.data.errors import join_names
+from quorate.data.errors import Diagnostic, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import (
     AdviceNote,
+    HiddenBugWarning,
     LargestVariable,
     SuggestedCommand,
     TemporalNotSimulated,
@@ -102,11 +103,13 @@ def write_bmc_report(
     """Write the report of bounded model checking with z3, which has no state counts."""
     write_headline(page, result)
     if quiet:
+        write_warnings(page, result.python_warnings)
         return
     for remark in remarks:
         page.line(remark, indent=2, hang=2)
     for trace in counterexamples(result):
         write_violation(page, trace)
+    write_warnings(page, result.python_warnings)
     if files:
         page.blank()
         write_saved_files(page, files)
@@ -119,6 +122,11 @@ def write_notes(page: TextPage, notes: Sequence[AdviceNote]) -> None:
         page.blank()
         for line in describe_note(note).split("\n"):
             page.line(printable(line), indent=2, hang=2)
+
+
+def write_warnings(page: TextPage, warnings: Sequence[Diagnostic]) -> None:
+    """Write the warnings that every report of a search or a proof must show, even a quiet one."""
+    write_notes(page, list(map(HiddenBugWarning, warnings)))
 
 
 def write_headline(page: TextPage, result: CheckResult) -> None:

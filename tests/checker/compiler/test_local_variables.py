@@ -67,8 +67,8 @@ def diagnostics(tmp_path):
         ("peers = self.peer.values()\nself.promote(n)\nself.x = sum(p.term for p in peers)", True),
         ("me = self.peer[n]\nself.promote(n)\nself.x = int(me.up)", False),
         ("me = self.peer[n]\nself.promote(n)\nself.follow(n, me)", True),
-        ("me = self.peer[n]\nself.promote(n)\nself.peer[n] = me", False),
-        ("for k in self.N:\n a, b = self.peer[n], self.peer[k]\n self.follow(k, a)\n self.follow(n, b)", False),
+        ("me = self.peer[n]\nself.promote(n)\nself.peer[n] = me", True),
+        ("for k in self.N:\n a, b = self.peer[n], self.peer[k]\n self.follow(k, a)\n self.follow(n, b)", True),
         ("me = self.peer[n]\nself.restart(n)\nself.x = me.term", False),
         ("me = self.peer[n]\nself.promote_all()\nself.x = me.term", True),
         ("for k in self.N:\n me, other = self.peer[n], self.peer[k]\n me.term = 1\n self.x = other.term", True),
@@ -86,7 +86,7 @@ def test_a_read_gets_a_warning_if_an_alias_would_give_another_value(diagnostics,
 def test_a_passing_check_shows_the_warning_with_both_lines(diagnostics, quorate, tmp_path):
     diagnostics("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term")
     output = " ".join(quorate("check", tmp_path / "m.py", "--no-z3").out.split())
-    assert "copy from line 13, and misses the write in line 14" in output
+    assert "me from line 13 is a snapshot, but in Python it would see the change in line 14" in output
 
 
 @pytest.mark.parametrize(
@@ -122,8 +122,8 @@ def test_a_change_to_a_shared_collection_does_not_compile(diagnostics, body):
     assert "Q503" in [item.code for item in diagnostics(body)]
 
 
-def test_an_ambiguous_operator_on_a_part_of_the_state_gets_both_rewrites(diagnostics):
+def test_an_ambiguous_operator_on_a_part_of_the_state_runs_in_cpython_and_gets_both_rewrites(diagnostics):
     [error] = diagnostics("mine = self.log\nmine += [1]")
-    assert error.severity == "error"
+    assert error.is_limit
     assert "mine.extend([1])" in error.hint
     assert "mine = mine + [1]" in error.hint

@@ -59,8 +59,6 @@ class M(Model):
         ("self.peers[a] = Peer()\nself.backup = self.peers[a]", True),
         ("new = Peer()\nself.peers[a] = new\nself.backup = new", True),
         ("seen = set()\nself.peers[a].seen = seen\nseen.add(b)", True),
-        ("me = self.peers[a]\nself.history.append(me)\nme.is_up = False\nself.peers[a] = Peer()", True),
-        ("old = self.history.pop()\nself.backup = old\nself.history.append(old)\nold.is_up = False", True),
         ("self.backup = deepcopy(self.peers[a])", False),
         ("self.backup = replace(self.peers[a], seen=set())", False),
         ("self.peers[a] = replace(self.peers[a], is_up=False)", False),
@@ -85,9 +83,7 @@ def test_a_stored_copy_gets_a_warning_if_python_would_share_it(tmp_path, body, i
     "body",
     [
         "old = replace(self.peers[a])\nself.peers[a].learn(b)\nrequire(b in old.seen)",
-        "new = Peer()\nself.backup = new\nself.backup.is_up = False\nrequire(new.is_up)",
         "seen = self.peers[a].seen\nmore = {b}\nself.peers[a].seen |= more\nrequire(b in seen)",
-        "before = self.peers\nself.peers[a].is_up = False\nrequire(before != self.peers)",
         "for peer in self.history:\n    self.history.remove(peer)",
     ],
 )
@@ -97,16 +93,30 @@ def test_a_local_that_python_would_keep_current_gets_a_warning(tmp_path, body):
 
 
 @pytest.mark.parametrize(
-    ("test", "is_reported"),
+    "body",
     [
-        ("a == b or seen <= self.peers[a].seen", False),
-        ("seen != self.peers[a].seen", True),
-        ("seen <= self.peers[b].seen", True),
-        ("not seen == self.peers[a].seen", True),
+        "me = self.peers[a]\nself.history.append(me)\nme.is_up = False\nself.peers[a] = Peer()",
+        "old = self.history.pop()\nself.backup = old\nself.history.append(old)\nold.is_up = False",
+        "new = Peer()\nself.backup = new\nself.backup.is_up = False\nrequire(new.is_up)",
+        "before = self.peers\nself.peers[a].is_up = False\nrequire(before != self.peers)",
     ],
 )
-def test_an_assertion_may_compare_a_copy_with_its_source_if_an_alias_would_pass(tmp_path, test, is_reported):
+def test_a_dataclass_with_two_names_is_left_to_cpython(tmp_path, body):
+    (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n")
+    assert {item.code for item in lint(str(tmp_path / "m.py")) if item.is_limit} == {"Q509"}
+
+
+@pytest.mark.parametrize(
+    "test",
+    [
+        "a == b or seen <= self.peers[a].seen",
+        "seen != self.peers[a].seen",
+        "seen <= self.peers[b].seen",
+        "not seen == self.peers[a].seen",
+    ],
+)
+def test_an_assertion_that_compares_a_snapshot_with_its_source_gets_a_warning(tmp_path, test):
     body = f"seen = self.peers[a].seen\nself.tell(a, b)\nassert {test}"
     helper = "\n    def tell(self, a, b):\n        self.peers[a].seen.add(b)\n"
     (tmp_path / "m.py").write_text(MODEL + textwrap.indent(body, " " * 8) + "\n" + helper)
-    assert [item.code for item in lint(str(tmp_path / "m.py"))].count("Q910") == is_reported
+    assert [item.code for item in lint(str(tmp_path / "m.py"))].count("Q910") == 1

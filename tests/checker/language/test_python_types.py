@@ -172,7 +172,7 @@ def test_a_missing_bound_shows_the_declaration(load, annotation, hint):
     assert refusal.value.diagnostics[0].hint.startswith(hint)
 
 
-def test_a_reference_to_a_replaced_object_is_an_error_with_both_lines(load):
+def test_a_write_to_a_replaced_object_leaves_the_state_alone(load):
     model = load("""
         class M(Model):
             Peer = Record(term=Int(0, 1))
@@ -184,9 +184,9 @@ def test_a_reference_to_a_replaced_object_is_an_error_with_both_lines(load):
                 self.peer = self.Peer(0)
                 me.term = 1
     """)
-    fault = check(model).verdict.trace.fault
-    assert fault.span.text().startswith("me")
-    assert f"line {fault.span.line - 1}" in fault.message
+    result = check(model)
+    assert result.trace is None
+    assert result.states.distinct == 1
 
 
 JOBS = """

@@ -197,7 +197,7 @@ def test_no_memory_for_the_state_graph_is_reported_as_inconclusive(cache):
 
 def test_interrupt_during_graph_construction_is_inconclusive(cache, monkeypatch):
     # The recheck would poll after the graph is complete.
-    monkeypatch.setattr("quorate.analyses.check.recheck.recheck.recheck", lambda *_: None)
+    monkeypatch.setattr("quorate.analyses.check.second_opinion.with_recheck", lambda result, *_: result)
     first_polls = itertools.count()
     last_poll = 0
 

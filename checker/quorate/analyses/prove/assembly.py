@@ -15,13 +15,12 @@ from quorate.data.obligations import Diagnosis, FailedObligation
 from quorate.data.proof_results import ProofResult
 from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
-from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
+from quorate.data.results import FoundLemma, PropertyResult, PropertyResults, fault_result
 from quorate.data.trace import Trace
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Proof, Proved, Violated
 from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.search.verdicts import fault_result
 
 
 def assemble_result(

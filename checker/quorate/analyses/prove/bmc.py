@@ -31,6 +31,7 @@ from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, 
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
+from quorate.execution.compiled_only import with_compiled_only_marks
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import stop_signal
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild
@@ -75,12 +76,13 @@ def bounded_check(
         with child:
             deadline = Deadline(None if max_time is None else max_time + GRACE_SECONDS, stopped)
             progress, encoded_at = _await_results(child, deadline, on_progress or (lambda _: None))
+        interrupted_early = stopped() and not progress.depth
     if max_time is not None and not progress.finished and progress.stop_reason is None:
         progress.stop_reason = LimitReached("time", max_time)
     ended = time.perf_counter()
     results = tuple(progress.results(selected, max_depth))
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
-    return CheckResult(
+    result = CheckResult(
         model=type(model).__name__,
         parameters=model._meta.parameter_values,
         verdict=worst_verdict((*violated, Inconclusive(progress.inconclusive_reason(max_depth)))),
@@ -89,7 +91,10 @@ def bounded_check(
         memory_bytes=0,
         actions=(),
         properties=PropertyResults(results),
+        # After Ctrl-C, do not compile a model that the solver process may not have got to.
+        suspicions=() if interrupted_early else ModelBuild(model).object_warnings(),
     )
+    return with_compiled_only_marks(result, model)
 
 
 @dataclass

@@ -58,8 +58,8 @@ class Counter(Model):
         "Q509",
         "local whose object may have changed",
         "The compiler follows a reference by its path, and assumes that any two subscripts may be equal. If the object "
-        "at that path may have been replaced or moved, the action runs in CPython, which follows the object exactly. "
-        "Using a reference whose object has left the state is a runtime error.",
+        "at that path may have been replaced or moved, or may be changed under a second name, the action runs in "
+        "CPython, on plain objects.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):

@@ -287,8 +287,8 @@ def shrink(self):
         "Q503",
         "in-place change of a shared local",
         "A collection that is not in the state can be changed in compiled code only while it has one name. An operator "
-        "such as `+=` on a local that holds a part of the state is an error, because it is ambiguous: call a method, "
-        "or assign a new value.",
+        "such as `+=` on a local that holds a part of the state does not compile either, because it changes a list "
+        "but replaces a tuple. Call a method, or assign a new value.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):

@@ -30,7 +30,7 @@ from quorate.language.call_graph import is_library_function
 from quorate.language.python_types import class_records, data_members
 from quorate.language.references import reference_names
 from quorate.language.source.parse_cache import calls_super
-from quorate.language.types import RecordType, UnionType
+from quorate.language.types import NetworkType, RecordType, UnionType
 from quorate.language.types.python_classes import class_member, field_defaults, field_names
 
 
@@ -56,10 +56,10 @@ def construct_object(ctx: LoweringContext, cls: type, node: ast.Call) -> ir.Expr
 
 
 def lower_copy(ctx: LoweringContext, copier: Any, node: ast.Call) -> ir.Expr | None:
-    """Lower `dataclasses.replace`, `copy.copy` or `copy.deepcopy` of a dataclass. Return None for any other value."""
+    """Lower `dataclasses.replace`, `copy.copy` or `copy.deepcopy`. Return None if the compiler has no such copy."""
     original = lower_value(ctx, node.args[0])
     if not dataclasses.is_dataclass(getattr(non_optional(original.type), "python_class", None)):
-        return None
+        return _deep_copy_of_state(ctx, original) if copier is copy.deepcopy and not node.keywords else None
     if copier is dataclasses.replace:
         return replace_fields(ctx, original, node)
     # A local that holds a copy must not follow the changes of the original.
@@ -69,6 +69,18 @@ def lower_copy(ctx: LoweringContext, copier: Any, node: ast.Call) -> ir.Expr | N
         return None
     copied = replace_fields(ctx, original, node)
     ctx.marks.deep_copies[copied] = copier is copy.deepcopy
+    return copied
+
+
+def _deep_copy_of_state(ctx: LoweringContext, original: ir.Expr) -> ir.Expr | None:
+    """Lower the deep copy of a part of the state that has no dataclass. The IR's value is such a copy already."""
+    root = original
+    while isinstance(root, ir.Field | ir.Index):
+        root = root.record if isinstance(root, ir.Field) else root.container
+    if not isinstance(root, ir.Variable) or isinstance(root.type, NetworkType) or mutable_classes(original.type):
+        return None
+    copied = dataclasses.replace(original)
+    ctx.marks.deep_copies[copied] = True
     return copied
 
 

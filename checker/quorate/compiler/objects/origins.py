@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from itertools import combinations, product, starmap
 from typing import Any
 
 from quorate.compiler import ir
@@ -80,6 +81,8 @@ class OriginAnalysis:
         origins = self._evaluate(value)
         if not value.type.is_mutable or self.marks.deep_copies.get(value):
             self._read_all(origins)
+            # If two parts of the original are one object, so are the two parts of a deep copy.
+            self.has_unknown_origin |= value.type.is_mutable and self._may_repeat_object(origins)
             return []
         if not has_mutable_parts(value.type):
             # The parts are only values, so they have been copied by now.
@@ -99,6 +102,13 @@ class OriginAnalysis:
                 self.tracker.locate((*source, keys))
                 copied.append(Origin((ANY,), (*source, keys), is_repeated))
         return copied
+
+    def _may_repeat_object(self, origins: Sequence[Origin]) -> bool:
+        """Return True if a value may contain one object twice."""
+        sources = [origin.source for origin in origins]
+        other_paths = [name.path for source in sources for name in self.tracker.other_names(source)]
+        pairs = [*combinations(sources, 2), *product(sources, other_paths)]
+        return any(origin.is_repeated for origin in origins) or any(starmap(self.tracker.overlap, pairs))
 
     def _read_all(self, origins: Iterable[Origin]) -> None:
         for origin in origins:

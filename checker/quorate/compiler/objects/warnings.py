@@ -53,9 +53,7 @@ def _missed_write_warning(missed: MissedWrite, *, sees_write: bool) -> Diagnosti
         interpreted = f"{subject} sees the change in {write}"
         listed = f"list({_copied_text(missed)})"
         copy = DEEP_COPY.format(listed) if missed.copier == DEEP_COPY else listed
-        hint = (
-            f"for the old contents, iterate over {copy}; for the new ones, loop over keys or positions, and index self"
-        )
+        hint = f"for the old contents, iterate over {copy}; for the new ones, loop over the keys and index self"
     else:
         subject = f"{missed.name} from {origin}" if missed.name.isidentifier() else f"the value from {origin}"
         compiled = f"{subject} is a snapshot, but in Python it would see the change in {write}"
@@ -170,11 +168,14 @@ def _possible_changes(functions: Iterable[FunctionType], labels: list[Label]) ->
                     is_possible = name in collections or (name in assignable and not isinstance(context, ast.Load))
                 case ast.Compare(left, [ast.Is() | ast.IsNot(), *_], [right, *_]):
                     is_possible = not _is_singleton(function, left) and not _is_singleton(function, right)
-                case ast.Name("setattr" | "getattr") | ast.MatchClass():
-                    is_possible = isinstance(node, ast.Name) or bool(collections)
+                case ast.Name("setattr" | "getattr"):
+                    is_possible = True
+                case ast.Match():
+                    # A pattern can bind a field without an attribute access.
+                    is_possible = bool(collections) and any(isinstance(part, ast.MatchClass) for part in ast.walk(node))
                 case _:
                     is_possible = has_items and isinstance(node, ast.AugAssign | ast.Call)
-            if is_possible:
+            if is_possible and isinstance(node, ast.expr | ast.stmt):
                 yield node_span(node, function.__code__.co_filename)
 
 

@@ -289,7 +289,7 @@ class Entries(MutableMapping[Any, Any]):
         return map(self._builder.key.build, self._builder.kind.key_type.values())
 
     def __reversed__(self) -> Iterator[Any]:
-        return reversed(list(self))
+        return iter(list(self)[::-1])
 
     def __len__(self) -> int:
         return len(self._value)

@@ -50,12 +50,12 @@ class List(list[Any]):
     def _compare(self, other: Any, test: Callable[[Any, Any], bool]) -> Any:
         return test(tuple(self), tuple(other)) if isinstance(other, list | tuple) else NotImplemented
 
-    __eq__ = functools.partialmethod(_compare, test=operator.eq)  # type: ignore[assignment]
-    __ne__ = functools.partialmethod(_compare, test=operator.ne)  # type: ignore[assignment]
-    __lt__ = functools.partialmethod(_compare, test=operator.lt)  # type: ignore[assignment]
-    __le__ = functools.partialmethod(_compare, test=operator.le)  # type: ignore[assignment]
-    __gt__ = functools.partialmethod(_compare, test=operator.gt)  # type: ignore[assignment]
-    __ge__ = functools.partialmethod(_compare, test=operator.ge)  # type: ignore[assignment]
+    __eq__ = functools.partialmethod(_compare, test=operator.eq)
+    __ne__ = functools.partialmethod(_compare, test=operator.ne)
+    __lt__ = functools.partialmethod(_compare, test=operator.lt)
+    __le__ = functools.partialmethod(_compare, test=operator.le)
+    __gt__ = functools.partialmethod(_compare, test=operator.gt)
+    __ge__ = functools.partialmethod(_compare, test=operator.ge)
 
 
 class TupleList(List):
@@ -65,7 +65,7 @@ class TupleList(List):
     python_type = tuple
 
     def __iadd__(self, other: Any) -> Self:
-        return self + other if isinstance(other, tuple | TupleList) else super().__iadd__(other)  # type: ignore[no-any-return]
+        return self + other if isinstance(other, tuple | TupleList) else super().__iadd__(other)
 
 
 def _member(elements: Elements, item: Any) -> Any:

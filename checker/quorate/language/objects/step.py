@@ -75,7 +75,7 @@ class ObjectStep:
 
     def write(self, view: Any, declared: Declaration, value: Any) -> None:
         if declared.name in self._builders and not view._frozen:
-            self.objects[declared.name] = value
+            self.objects[declared.name or ""] = value
         else:
             self._base.write(view, declared, value)
 
@@ -130,6 +130,9 @@ class _Network:
 
     def send(self, message: Any) -> None:
         self._read().send(message)
+
+    def _put_back(self, message: Any) -> None:
+        self._read()._put_back(self._kind.union.check(message))
 
     def discard(self, message: Any) -> None:
         if (value := self._value(message)) is not None:

@@ -47,7 +47,7 @@ from quorate_reports.commands.prove.text import shown_missing_lemma, write_proof
 from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.formats.proof_json import proof_result_to_data, skipped_to_data
 from quorate_reports.text.console import BAD, WARN, TextPage
-from quorate_reports.text.result import counterexamples, write_bmc_report
+from quorate_reports.text.result import counterexamples, write_bmc_report, write_warnings
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -223,6 +223,7 @@ class ProveCommand:
             self._write_json(proof_result_to_data(result, reproduce=reproduce, files=files))
         elif self.options.quiet:
             write_proof_headline(self.page, result)
+            write_warnings(self.page, result.warnings)
         else:
             write_proof(self.page, result, reproduce=reproduce, files=files, verbose=self.options.verbose)
         self._save_lemmas(instance, useful or result.found)

@@ -13,7 +13,7 @@ from quorate_reports.commands.prove.assumptions import write_assumptions
 from quorate_reports.commands.prove.text import write_proof_body, write_proof_headline
 from quorate_reports.formats.proof_json import lemma_to_data, proof_result_to_data
 from quorate_reports.text.console import DIM, GOOD, WARN, TextPage
-from quorate_reports.text.result import write_saved_files
+from quorate_reports.text.result import write_saved_files, write_warnings
 from quorate_reports.text.trace import write_model_line
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, format_duration, format_setup
@@ -58,6 +58,7 @@ def write_lemma_search(
         page.line(format_setup(search.proof.parameters, search.proof.failing), indent=2)
     else:
         page.line(("not found", WARN), f": {printable(search.reason)}; {format_duration(search.seconds)}")
+    write_warnings(page, () if search.proof is None else search.proof.warnings)
     if not quiet:
         if search.proof is not None:
             write_assumptions(page, search.proof)

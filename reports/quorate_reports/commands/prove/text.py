@@ -11,7 +11,6 @@ from quorate.data.next_steps import MissingLemma
 from quorate.data.nouns import pluralize
 from quorate.data.obligations import Finding
 from quorate.data.proof_results import ProofResult
-from quorate.data.reasons.advice import HiddenBugWarning
 from quorate.data.reasons.parameterized import (
     LemmasTimedOut,
     LemmasUnconfirmed,
@@ -41,7 +40,7 @@ from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope
-from quorate_reports.text.result import write_notes, write_saved_files
+from quorate_reports.text.result import write_saved_files, write_warnings
 from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_trace
@@ -101,7 +100,7 @@ def write_proof(
     _write_inferred_lemmas(page, result, verbose=verbose)
     _write_details(page, result if verbose else _without_many_inferred(result))
     write_liveness(page, result.liveness)
-    write_notes(page, list(map(HiddenBugWarning, result.warnings)))
+    write_warnings(page, result.warnings)
     if files:
         page.blank()
         write_saved_files(page, files)

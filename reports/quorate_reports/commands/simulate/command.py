@@ -12,7 +12,7 @@ from pathlib import Path
 import quorate
 from quorate.data.errors import Exit, UsageError
 from quorate.data.quantities import parse_count, parse_seconds
-from quorate.data.reasons.advice import SuggestedCommand
+from quorate.data.reasons.advice import HiddenBugWarning, SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Vacuous, Violated
 from quorate.execution.trace_files.trace_model_lookup import trace_source
@@ -43,7 +43,7 @@ from quorate_reports.commands.check.next_commands import suggest_explore, sugges
 from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.text.console import BAD, TextPage
 from quorate_reports.text.details import write_details
-from quorate_reports.text.result import counterexamples, write_check_report, write_headline
+from quorate_reports.text.result import counterexamples, write_check_report, write_headline, write_warnings
 
 
 @dataclass(frozen=True)
@@ -123,9 +123,11 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
         page.verbatim(json.dumps(check_to_data(result, reproduce=reproduce, files=files), indent=2))
     elif options.quiet:
         write_headline(page, result)
+        write_warnings(page, result.python_warnings)
     else:
         steps = [] if options.verbose else suggest_next_steps(result, options, files)
-        write_check_report(page, result, files=files, next_steps=steps)
+        notes = list(map(HiddenBugWarning, result.python_warnings))
+        write_check_report(page, result, files=files, next_steps=steps, notes=notes)
         if options.verbose:
             page.blank()
             write_details(page, result, reproduce=reproduce)

@@ -11,11 +11,10 @@ from quorate.data.proof_results import ProofResult
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.unproved import ReachableFailure
 from quorate.data.reasons.vacuous import NoVerdicts
-from quorate.data.results import PropertyResult, PropertyResults
+from quorate.data.results import PropertyResult, PropertyResults, fault_result
 from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst_verdict
 from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
-from quorate.search.verdicts import fault_result
 
 
 def result_without_invariants(model: Model) -> ProofResult:
