@@ -54,7 +54,7 @@ class Gossip(Model):
         """Node i calls node j, and entries travel from i (push), to i (pull), or both ways (section 1.3)."""
         require(i != j)
         mine = self.known[i]
-        theirs = self.known[j]
+        theirs = dict(self.known[j])
         if self.mode != self.Mode.PULL:
             self.learn(j, mine)
         if self.mode != self.Mode.PUSH:
@@ -106,8 +106,8 @@ class Convergence(Gossip):
     def lose_exchange(self, i, j, request_arrives):
         """Node i calls node j, and either the request or the reply is lost."""
         require(self.lossy)
-        mine = self.known[i]
-        theirs = self.known[j]
+        mine = dict(self.known[i])
+        theirs = dict(self.known[j])
         # Run the protocol's own exchange, so that any bookkeeping it does happens, then undo the lost deliveries.
         self.resolve_difference(i, j)
         self.known[i] = mine

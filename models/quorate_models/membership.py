@@ -103,7 +103,7 @@ class Membership(Model):
         """Nodes i and j exchange their lists (van Renesse et al., section 2: the lists are merged)."""
         require(i != j and self.status[i] == self.Status.UP and self.status[j] == self.Status.UP)
         mine = self.view[i]
-        theirs = self.view[j]
+        theirs = dict(self.view[j])
         self.learn(j, mine)
         self.learn(i, theirs)
 

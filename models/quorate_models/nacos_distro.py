@@ -256,7 +256,7 @@ class NacosDistro(Model):
     def install_snapshot(self, s, t):
         """Replace server s's persistent instances with those of server t."""
         self.applied[s] = self.applied[t]
-        self.persistent[s] = self.persistent[t]
+        self.persistent[s] = set(self.persistent[t])
 
     # -- Failures
 

@@ -193,7 +193,7 @@ class Rules(RaftFull):
     def handle_heartbeat_reply(self, m):
         """The leader counts a confirmation."""
         i = m.dst
-        term, acks = self.current_term[i], self.read_acks[i]
+        term, acks = self.current_term[i], set(self.read_acks[i])
         confirms = m.term == term and m.read_id == self.read_id[i]
         super().handle_heartbeat_reply(m)
         self.check_reply(m, term)

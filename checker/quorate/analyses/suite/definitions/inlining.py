@@ -19,6 +19,7 @@ from typing import Any
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import CallGraph, function_tree, is_library_function, tree_nodes
+from quorate.language.explicit_copies import without_explicit_copies
 from quorate.language.members import method_function
 from quorate.language.source.scopes import closure_values
 from quorate.language.source.writes import own_write
@@ -229,6 +230,7 @@ class CallExpander:
         # The meaning of `super()` depends on the method that contains it.
         if tree is None or not is_plain(tree) or "__class__" in helper.__code__.co_freevars:
             return None
+        tree = without_explicit_copies(helper, tree, self.effects.calls.model)
         if tree.args.vararg or tree.args.kwarg or any(isinstance(item, ast.Starred) for item in positional):
             return None
         parameters = [node.arg for node in (*tree.args.posonlyargs, *tree.args.args, *tree.args.kwonlyargs)]
