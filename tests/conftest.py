@@ -35,8 +35,14 @@ def pytest_xdist_auto_num_workers() -> int | None:
     return None if "PYTEST_XDIST_AUTO_NUM_WORKERS" in os.environ else default_workers()
 
 
+def pytest_collection() -> None:
+    """Pause the garbage collector. Collection builds millions of objects, and nearly all of them stay alive."""
+    gc.disable()
+
+
 def pytest_collection_finish() -> None:
     """Run the garbage collector less often. Collected tests stay alive, and scanning them took 5% of the time."""
+    gc.enable()
     gc.collect()
     gc.set_threshold(20_000, 20, 20)
 

@@ -80,8 +80,11 @@ def searches():
     by_key = {}
 
     def at(name, parameters):
-        values = (SHIPPED | VARIANTS)[name](**parameters).parameter_values
-        return by_key.setdefault((name, *values.items()), Said(name, parameters))
+        # Instantiating each model for its `parameter_values` would slow down every collection.
+        declared = (SHIPPED | VARIANTS)[name].parameters()
+        defaults = {key: parameter.default for key, parameter in declared.items()}
+        values = {key: declared[key].check(value) if key in declared else value for key, value in parameters.items()}
+        return by_key.setdefault((name, *(defaults | values).items()), Said(name, parameters))
 
     for entry in EXPECTED:
         at(entry["model"], entry["parameters"]).pinned = entry
