@@ -39,6 +39,7 @@ help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
 	@echo "make test        the first tier of tests, in three to five minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
+	@echo "                 the commit selects a third of the sampled cases; QUORATE_TEST_OFFSET=0, 1, 2 or all overrides it"
 	@echo "make test-both   both tiers"
 	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
 	@echo "make test-random the random and differential tests, with many more examples and no time limit"
@@ -98,20 +99,22 @@ shard.planted     := tests/planted
 shard.released    := tests/released
 shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted released)
 FULL_TIER := $(PYTEST) --timeout=1500
+# A shard has every `sampled` case, so that it does not depend on the sample offset.
+FULL_MARKERS := full or sampled
 
 test-full: $(DEV)
 ifdef TESTS
 	$(if $(SHARD),$(error Give either TESTS or SHARD))
 	@$(FULL_TIER) -m "full or not full" $(TESTS)
 else ifdef SHARD
-	@$(FULL_TIER) -m full $(or $(shard.$(SHARD)),$(error There is no shard $(SHARD). Choose from: $(SHARDS)))
+	@$(FULL_TIER) -m "$(FULL_MARKERS)" $(or $(shard.$(SHARD)),$(error There is no shard $(SHARD). Choose from: $(SHARDS)))
 else
 	@failed=; for shard in $(SHARDS); do $(MAKE) test-full SHARD=$$shard || failed="$$failed $$shard"; done; \
 		test -z "$$failed" || { echo "Failed shards:$$failed" >&2; exit 1; }
 endif
 
 test-random: $(DEV)
-	@QUORATE_TEST_RANDOM=1 $(PYTEST) -m "hypothesis or full" --hypothesis-profile=random \
+	@QUORATE_TEST_RANDOM=1 $(PYTEST) -m "hypothesis or $(FULL_MARKERS)" --hypothesis-profile=random \
 		$(or $(TESTS),$(addprefix tests/,checker conformance models reports robustness))
 
 test-browser: $(DEV) playground

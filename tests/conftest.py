@@ -8,13 +8,14 @@ import json
 import os
 import time
 import uuid
-from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
+
+pytest_plugins = ["tiers"]
 
 # The quick profile is deterministic and has no deadlines, so neither a new example nor a slow machine fails an
 # unrelated change. The random profile draws many new examples.
@@ -24,7 +25,6 @@ settings.register_profile("random", untimed, derandomize=False, max_examples=2_0
 settings.load_profile("quick")
 
 WEEK = 7 * 24 * 3600
-SAMPLE_INTERVAL = 3
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -153,25 +153,11 @@ def _closed(part):
     return {"additionalProperties": False, **inner} if is_open else inner
 
 
-@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Expand `slow_after_first` and `sampled` before pytest selects by markers, and run the tests of real code first.
+    """Run the tests of real code first.
 
     Deterministic simulation scans all objects in the process, and each test leaves some behind.
     """
-    seen = set()
-    cases = Counter()
-    for item in items:
-        if item.get_closest_marker("slow_after_first") and not item.get_closest_marker("full"):
-            function = item.nodeid.partition("[")[0]
-            if function in seen:
-                item.add_marker("slow")
-            seen.add(function)
-        if item.get_closest_marker("sampled") and item.get_closest_marker("slow"):
-            function = item.nodeid.partition("[")[0]
-            if cases[function] % SAMPLE_INTERVAL:
-                item.add_marker("full")
-            cases[function] += 1
     items.sort(key=lambda item: "checker/extensions/conformance" not in item.path.as_posix())
 
 

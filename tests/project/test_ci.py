@@ -40,6 +40,7 @@ def run_ci(repository, tmp_path):
 
     def run(definitions, *arguments):
         folder = shutil.copytree(repository / ".ci", tmp_path / ".ci")
+        shutil.copytree(repository / "tests/support", tmp_path / "tests/support")
         (folder / "stages.sh").write_text(definitions)
         with (folder / "tools.sh").open("a") as tools:
             tools.write("need_basics() { true; }")
@@ -65,6 +66,21 @@ def test_run_ends_with_the_result_of_each_stage(arguments, code, results, paired
     ended, reported = run_ci(f"{STAGES}PAIRED=({paired})", *arguments)
     assert ended.returncode == code
     assert reported == results
+
+
+@pytest.mark.parametrize(("requested", "allowed"), [("", ["0", "1", "2"]), ("1", ["1"]), ("all", ["all"])])
+def test_run_prints_the_offset_that_its_stages_get(requested, allowed, run_ci, monkeypatch):
+    monkeypatch.setenv("QUORATE_TEST_OFFSET", requested)
+    ended, _ = run_ci(f"{STAGES}PAIRED=()\nstage_last() {{ printenv QUORATE_TEST_OFFSET; }}", "last")
+    lines = ended.stdout.splitlines()
+    [offset] = [line for line in lines if line in allowed]
+    assert f"Sample offset: QUORATE_TEST_OFFSET={offset}" in lines
+
+
+def test_run_refuses_an_invalid_offset(run_ci, monkeypatch):
+    monkeypatch.setenv("QUORATE_TEST_OFFSET", "3")
+    ended, reported = run_ci(f"{STAGES}PAIRED=()")
+    assert (ended.returncode, reported) == (2, {})
 
 
 def test_paired_stages_overlap_without_mixing_their_output(run_ci):

@@ -1,0 +1,135 @@
+"""The sample offset follows the commit, and no case is lost between the tiers and the offsets."""
+
+import os
+import re
+import shlex
+import subprocess
+import sys
+from collections import Counter
+
+import pytest
+from sample_offset import VARIABLE, choose_offset
+
+EXAMPLES = """
+import pytest
+
+pytestmark = [pytest.mark.slow, pytest.mark.sampled]
+
+@pytest.mark.parametrize("n", range(6))
+def test_many(n): pass
+
+def test_single(): pass
+
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("n", range(3))
+def test_protected(n): pass
+
+@pytest.mark.parametrize("n", [pytest.param(0, marks=pytest.mark.never_sampled), 1])
+def test_partly_protected(n): pass
+
+@pytest.mark.full
+def test_long(): pass
+"""
+MANY = {f"test_many[{n}]" for n in range(6)}
+SAMPLED = {*MANY, "test_single", "test_partly_protected[1]"}
+PROTECTED = {*(f"test_protected[{n}]" for n in range(3)), "test_partly_protected[0]"}
+
+
+@pytest.fixture
+def run_pytest(repository, tmp_path):
+    """A function that runs pytest with this project's plugins in `tmp_path`, and returns the process and the cases
+    that passed."""
+    (tmp_path / "test_examples.py").write_text(EXAMPLES)
+
+    def run(offset, *arguments):
+        settings = ["-c", repository / "pyproject.toml", "--rootdir", tmp_path, "-o", "testpaths=."]
+        command = [sys.executable, "-m", "pytest", "-qrp", *settings]
+        environment = os.environ | {
+            VARIABLE: offset,
+            "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+            "PYTEST_PLUGINS": "tiers",
+            "PYTHONPATH": str(repository / "tests/support"),
+        }
+        ended = subprocess.run([*command, *arguments], cwd=tmp_path, env=environment, capture_output=True, text=True)
+        return ended, set(re.findall(r"^PASSED \S+::(\S+)", ended.stdout, re.MULTILINE))
+
+    return run
+
+
+def markers_of(repository, *arguments):
+    """Return the marker expression that a target of the Makefile passes to pytest."""
+    command = ["make", "--dry-run", "--assume-old=.venv/.installed-dev", *arguments, "VENV=.venv", "TESTS="]
+    words = shlex.split(subprocess.run(command, cwd=repository, capture_output=True, text=True, check=True).stdout)
+    return words[words.index("-m", words.index("pytest")) + 1]
+
+
+@pytest.mark.slow
+def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(run_pytest, repository):
+    runs = [run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] for offset in "012"]
+    counts = Counter(case for passed in runs for case in passed)
+    assert counts == dict.fromkeys(SAMPLED, 1) | dict.fromkeys(PROTECTED, 3)
+    assert [len(passed & MANY) for passed in runs] == [2, 2, 2]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("offset", ["0", "1", "2", "all"])
+def test_a_shard_has_every_sampled_case_at_every_offset(offset, run_pytest, repository):
+    _, passed = run_pytest(offset, "-m", markers_of(repository, "test-full", "SHARD=others"))
+    assert passed >= SAMPLED | {"test_long"}
+
+
+@pytest.mark.slow
+def test_the_offset_all_disables_sampling(run_pytest):
+    assert run_pytest("all")[1] == SAMPLED | PROTECTED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("offset", ["0", "1"])
+def test_a_named_test_runs_at_every_offset(offset, run_pytest):
+    _, passed = run_pytest(offset, "test_examples.py::test_single", "./test_examples.py::test_many[4]")
+    assert passed == {"test_single", "test_many[4]"}
+
+
+@pytest.mark.slow
+def test_workers_use_the_printed_offset(run_pytest):
+    ended, passed = run_pytest("", "-p", "xdist.plugin", "-n", "2")
+    [offset] = re.findall(rf"{VARIABLE}=(\d)", ended.stdout)
+    assert ended.returncode == 0
+    assert passed == run_pytest(offset)[1] > PROTECTED
+
+
+@pytest.mark.slow
+def test_an_invalid_offset_is_a_usage_error(run_pytest):
+    assert run_pytest("3")[0].returncode == pytest.ExitCode.USAGE_ERROR
+
+
+def git(folder, *words):
+    dates = dict.fromkeys(["GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"], "2020-01-01T00:00:00Z")
+    environment = {"PATH": os.environ["PATH"], **dates}
+    command = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", *words]
+    subprocess.run(command, cwd=folder, env=environment, capture_output=True, check=True)
+
+
+def test_the_offset_changes_with_the_commit_and_is_the_same_in_a_shallow_clone(tmp_path, monkeypatch):
+    monkeypatch.delenv(VARIABLE, raising=False)
+    git(tmp_path, "init")
+    offsets = []
+    for number in range(8):
+        git(tmp_path, "commit", "--allow-empty", "--message", str(number))
+        offsets.append(choose_offset(tmp_path))
+    assert set(offsets) == {"0", "1", "2"}
+    git(tmp_path, "clone", "--depth=1", tmp_path.as_uri(), "shallow")
+    assert choose_offset(tmp_path / "shallow") == offsets[-1]
+
+
+@pytest.mark.parametrize("has_git", [True, False])
+def test_without_a_commit_the_offset_changes_with_the_source(has_git, tmp_path, monkeypatch):
+    monkeypatch.delenv(VARIABLE, raising=False)
+    if not has_git:
+        monkeypatch.setenv("PATH", str(tmp_path))
+    (tmp_path / "checker").mkdir()
+    offsets = set()
+    for number in range(12):
+        (tmp_path / "checker/module.py").write_text(str(number))
+        offsets.add(choose_offset(tmp_path))
+    assert offsets == {"0", "1", "2"}

@@ -1,0 +1,82 @@
+"""The pytest plugin that assigns cases to tiers, from their markers and the sample offset."""
+
+import os
+import zlib
+from collections import Counter
+
+import pytest
+from sample_offset import ALL, INTERVAL, VARIABLE, choose_offset
+
+OFFSET = pytest.StashKey[str]()
+
+
+def pytest_configure(config) -> None:
+    if hasattr(config, "workerinput"):
+        config.stash[OFFSET] = config.workerinput[VARIABLE]
+        return
+    try:
+        config.stash[OFFSET] = choose_offset()
+    except ValueError as error:
+        raise pytest.UsageError(str(error)) from None
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_configure_node(node) -> None:
+    """Pass the offset to an xdist worker, which could otherwise see a newer commit."""
+    node.workerinput[VARIABLE] = node.config.stash[OFFSET]
+
+
+def pytest_terminal_summary(terminalreporter, config) -> None:
+    """Print the offset next to the failures. Unlike the header, the summary also appears with `--quiet`."""
+    terminalreporter.write_line(f"Sample offset: {VARIABLE}={config.stash[OFFSET]}")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config, items) -> None:
+    """Add `slow` and `full` markers before pytest selects by markers."""
+    _expand_slow_after_first(items)
+    # `--last-failed` collects only some cases, which changes their positions.
+    if config.stash[OFFSET] != ALL and not config.getoption("lf", default=False):
+        _sample(items, int(config.stash[OFFSET]), _named_functions(config))
+
+
+def _function(item) -> str:
+    return item.nodeid.partition("[")[0]
+
+
+def _has(item, *markers: str) -> bool:
+    return any(item.get_closest_marker(marker) for marker in markers)
+
+
+def _named_functions(config) -> set[str]:
+    """Return the test functions that the command line names, as in `FILE::FUNCTION` or `FILE::FUNCTION[CASE]`."""
+    functions = set()
+    for argument in config.args:
+        file, separator, name = argument.partition("[")[0].partition("::")
+        if separator:
+            path = os.path.relpath(config.invocation_params.dir / file, config.rootpath)
+            functions.add(f"{path}::{name}")
+    return functions
+
+
+def _expand_slow_after_first(items) -> None:
+    seen = set()
+    for item in items:
+        if _has(item, "slow_after_first") and not _has(item, "full"):
+            if _function(item) in seen:
+                item.add_marker("slow")
+            seen.add(_function(item))
+
+
+def _sample(items, offset: int, exempt_functions: set[str]) -> None:
+    """Keep every third `slow` case of each `sampled` function in the second tier, and mark the others `full`."""
+    positions = Counter()
+    for item in items:
+        function = _function(item)
+        is_candidate = _has(item, "sampled") and _has(item, "slow") and not _has(item, "never_sampled", "full")
+        if is_candidate and function not in exempt_functions:
+            # Each function starts at its own phase, or else one offset would get every function's first case.
+            phase = zlib.crc32(function.encode())
+            if (phase + positions[function]) % INTERVAL != offset:
+                item.add_marker("full")
+            positions[function] += 1
