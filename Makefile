@@ -28,16 +28,19 @@ PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal
 # The tests of `test-both`, and of the targets that call it.
 MARKERS ?= not full
 
+# What `make test` does with the long cases that it finds: report or record.
+LONG_CASES := report
+
 # Pyodide, from npm, and the PyPI packages built for it.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
 .NOTPARALLEL:
 
 help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
-	@echo "make test        the first tier of tests, in three to five minutes"
+	@echo "make test        the first tier of tests, in under three minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "                 the commit selects a third of the sampled cases; QUORATE_TEST_OFFSET=0, 1, 2 or all overrides it"
 	@echo "make test-both   both tiers"
@@ -46,6 +49,7 @@ help:
 	@echo "make test-newest both tiers, with the newest release of every dependency"
 	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser test the WebAssembly engine and the playground"
+	@echo "make long-cases  time the first tier, and move its long cases to the second"
 	@echo "make coverage    both tiers, with a line coverage report, also as HTML in build/coverage"
 	@echo "make lock        update the pinned versions in $(LOCK)"
 	@echo "make lint        ruff's linter and formatter, and mypy"
@@ -62,7 +66,7 @@ demo: $(RUNTIME)
 	$(BIN)/quorate test raft paxos gossip --fresh
 
 # The first tier compiles thousands of tiny models, which LLVM's optimizer would only delay.
-FIRST_TIER := QUORATE_NO_OPTIMIZE=1 $(PYTEST) -m "not slow and not full"
+FIRST_TIER := QUORATE_NO_OPTIMIZE=1 $(PYTEST) -m "not slow and not full" --long-cases=$(LONG_CASES)
 # Deterministic simulation scans every object in its process, so its tests are three times as fast in their own.
 SIMULATION := tests/checker/extensions/conformance
 
@@ -73,6 +77,11 @@ else
 	@$(FIRST_TIER) $(SIMULATION)
 	@$(FIRST_TIER) --ignore=$(SIMULATION)
 endif
+
+# Without the file, the first tier includes the demoted cases. Without the cache, each case compiles its models.
+long-cases: $(DEV)
+	@rm -rf tests/support/long_cases.txt .pytest_cache
+	@$(MAKE) test LONG_CASES=record TESTS=
 
 test-slow: $(DEV)
 	@$(PYTEST) -m "slow and not full" $(TESTS)

@@ -16,7 +16,8 @@ RELEASED_TESTS=(tests/released)
 # faster, because deterministic simulation and the garbage collector scan every object of a process.
 SLOW_FOLDERS=(tests/{checker/extensions/conformance,checker,conformance,models,reports} tests)
 
-FIRST_TIER="not slow and not full"
+# `newest` and `lowest` also run the long cases that `make test` leaves to the second tier.
+FIRST_TIER="(not slow or demoted) and not full"
 
 # .ci/run calls each prepare_STAGE early, while a core is idle. A stage waits for its own, and repeats a failed one.
 # Only one process can use apt at a time, so every installation that may need apt holds its lock.

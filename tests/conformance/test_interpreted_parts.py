@@ -45,6 +45,7 @@ def cases():
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_demoted
 @pytest.mark.parametrize("name", cases())
 @pytest.mark.parametrize("stride", [1, 2], ids=["all", "half"])
 def test_interpreted_parts_give_the_native_result(name, stride):

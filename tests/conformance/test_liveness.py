@@ -455,6 +455,7 @@ def graphs(draw):
     return Edges(**{k: frozenset(v) for k, v in edges.items()}, start=start, cut=cut, p=draw(some), q=draw(some))
 
 
+@pytest.mark.never_demoted
 @settings(max_examples=60)
 @given(graphs())
 # A weakly fair action satisfies fairness with its looping steps, and never takes the step to the goal.

@@ -192,6 +192,7 @@ def seeds(quick, slow):
     return pytest.mark.parametrize("seeds", [*cases, full])
 
 
+@pytest.mark.never_demoted
 @seeds(40, 400)
 def test_one_file(scenario, check, seeds):
     verdicts = set()

@@ -180,6 +180,7 @@ def kept_fairly(flat, strong, goal):
 FAIR_CHOICES = st.lists(st.tuples(ROWS, st.integers(0, 2)), max_size=2)
 
 
+@pytest.mark.never_demoted
 @given(
     st.lists(FAIR_CHOICES, min_size=STATES, max_size=STATES),
     st.tuples(st.just(False), st.booleans(), st.booleans()),

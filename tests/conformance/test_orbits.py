@@ -86,6 +86,7 @@ class Notes(Model):
         self.marks[i] = 4711
 
 
+@pytest.mark.never_demoted
 def test_relations_in_wide_messages_up_to_isomorphism():
     """The 2**9 relations on 3 nodes form 104 isomorphism classes (OEIS A000595)."""
     result = check(Notes, deadlock=True)

@@ -170,6 +170,7 @@ def test_encoding_matches_python_on_random_protocols(random, probe, meetings, fo
     check(meetings.Writer(random).model(), probe, folder)
 
 
+@pytest.mark.never_demoted
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
 def test_encoding_matches_python_on_random_models(random, probe, sized, folder):

@@ -24,6 +24,7 @@ def check(text, probe, folder, most):
     probe.agree(kernel, most)
 
 
+@pytest.mark.never_demoted
 @settings(max_examples=2, **SETTINGS)
 @given(data=st.data())
 def test_kernel_matches_python_on_two_random_models(data, probe, programs, folder):

@@ -52,6 +52,7 @@ def is_short(text):
     return len(text) < 2_500 and len(re.findall(r"for \w+ in self\.network", text)) < 2
 
 
+@pytest.mark.never_demoted
 @settings(max_examples=2, **SETTINGS)
 @given(data=st.data())
 def test_encoding_matches_python_on_two_random_models(data, probe, programs, solved, folder):

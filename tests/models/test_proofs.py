@@ -41,6 +41,7 @@ SIZED = [(name, values, bounds[0], properties) for name, values, bounds, propert
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_demoted
 @pytest.mark.parametrize("size", [1, 2, *(pytest.param(size, marks=pytest.mark.full) for size in (3, 4))])
 @pytest.mark.parametrize(("name", "values", "bound", "properties"), SIZED)
 def test_unbounded_proof_agrees_with_search_at_small_sizes(name, values, bound, properties, size):

@@ -12,6 +12,8 @@ from quorate.data.errors import Exit
 from quorate.extension_table import load_hook
 from quorate_reports import extension_table as reports_table
 
+pytestmark = pytest.mark.never_demoted
+
 
 @pytest.fixture(scope="module")
 def core(repository, tmp_path_factory):

@@ -16,6 +16,8 @@ import pytest
 
 import quorate
 
+pytestmark = pytest.mark.never_demoted
+
 # Each source root holds one package.
 ROOTS = {
     "checker": "quorate",

@@ -8,6 +8,7 @@ import sys
 from collections import Counter
 
 import pytest
+from long_cases import RECORD, read_long_cases, write_long_cases
 from sample_offset import VARIABLE, choose_offset
 
 EXAMPLES = """
@@ -30,6 +31,26 @@ def test_partly_protected(n): pass
 @pytest.mark.full
 def test_long(): pass
 """
+# The tests advance a fake CPU clock.
+TIMED_EXAMPLES = """
+import long_cases
+import pytest
+
+clock = []
+long_cases._cpu_seconds = lambda: sum(clock)
+
+@pytest.fixture(scope="module")
+def shared(): clock.append(5)
+
+def test_quick(shared): pass
+
+@pytest.mark.sampled
+@pytest.mark.parametrize("name", ["a b"])
+def test_long(name): clock.append(5)
+
+@pytest.mark.never_demoted
+def test_kept(): clock.append(5)
+"""
 MANY = {f"test_many[{n}]" for n in range(6)}
 SAMPLED = {*MANY, "test_single", "test_partly_protected[1]"}
 PROTECTED = {*(f"test_protected[{n}]" for n in range(3)), "test_partly_protected[0]"}
@@ -47,11 +68,11 @@ def run_pytest(repository, tmp_path):
         environment = os.environ | {
             VARIABLE: offset,
             "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
-            "PYTEST_PLUGINS": "tiers",
+            "PYTEST_PLUGINS": "long_cases,tiers",
             "PYTHONPATH": str(repository / "tests/support"),
         }
         ended = subprocess.run([*command, *arguments], cwd=tmp_path, env=environment, capture_output=True, text=True)
-        return ended, set(re.findall(r"^PASSED \S+::(\S+)", ended.stdout, re.MULTILINE))
+        return ended, set(re.findall(r"^PASSED \S+::(.+)", ended.stdout, re.MULTILINE))
 
     return run
 
@@ -101,6 +122,29 @@ def test_workers_use_the_printed_offset(run_pytest):
 @pytest.mark.slow
 def test_an_invalid_offset_is_a_usage_error(run_pytest):
     assert run_pytest("3")[0].returncode == pytest.ExitCode.USAGE_ERROR
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("workers", ["0", "2"])
+def test_a_long_case_is_reported_and_recorded(workers, run_pytest, tmp_path):
+    (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
+    (tmp_path / RECORD).parent.mkdir(parents=True)
+    ended, _ = run_pytest("0", "-p", "xdist.plugin", "-n", workers, "--long-cases=report")
+    assert ended.returncode == 0
+    assert re.findall(r"5\.0 s +(.+)", ended.stdout) == ["test_examples.py::test_long[a b]"]
+    assert read_long_cases(tmp_path) == {}
+    run_pytest("0", "-p", "xdist.plugin", "-n", workers, "--long-cases=record")
+    assert read_long_cases(tmp_path) == {"test_examples.py::test_long[a b]": 5}
+
+
+@pytest.mark.slow
+def test_a_recorded_case_is_in_the_second_tier_at_every_offset(run_pytest, repository, tmp_path):
+    (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
+    (tmp_path / RECORD).parent.mkdir(parents=True)
+    write_long_cases(tmp_path, {f"test_examples.py::{name}": 5 for name in ("test_long[a b]", "test_kept", "gone")})
+    assert run_pytest("0", "-m", markers_of(repository, "test"))[1] == {"test_quick", "test_kept"}
+    for offset in "012":
+        assert run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] == {"test_long[a b]"}
 
 
 def git(folder, *words):

@@ -1,10 +1,11 @@
-"""The pytest plugin that assigns cases to tiers, from their markers and the sample offset."""
+"""The pytest plugin that assigns cases to tiers, from their markers, the sample offset and the recorded long cases."""
 
 import os
 import zlib
 from collections import Counter
 
 import pytest
+from long_cases import read_long_cases
 from sample_offset import ALL, INTERVAL, VARIABLE, choose_offset
 
 OFFSET = pytest.StashKey[str]()
@@ -38,6 +39,8 @@ def pytest_collection_modifyitems(config, items) -> None:
     # `--last-failed` collects only some cases, which changes their positions.
     if config.stash[OFFSET] != ALL and not config.getoption("lf", default=False):
         _sample(items, int(config.stash[OFFSET]), _named_functions(config))
+    # Demotion comes last, so that a case of the first tier is never sampled.
+    _demote(items, read_long_cases(config.rootpath))
 
 
 def _function(item) -> str:
@@ -80,3 +83,10 @@ def _sample(items, offset: int, exempt_functions: set[str]) -> None:
             if (phase + positions[function]) % INTERVAL != offset:
                 item.add_marker("full")
             positions[function] += 1
+
+
+def _demote(items, long_cases: dict[str, float]) -> None:
+    for item in items:
+        if item.nodeid in long_cases and not _has(item, "never_demoted", "slow", "full"):
+            item.add_marker("slow")
+            item.add_marker("demoted")

@@ -62,6 +62,7 @@ def found(model, options, *, with_digest=True, **more):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_demoted
 @pytest.mark.sampled
 def test_disk_search_matches_in_memory_search(in_small_blocks, searched, tmp_path):
     model, options = searched

@@ -251,6 +251,7 @@ def test_walks_stay_within_constraints(monkeypatch):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_demoted
 @pytest.mark.parametrize("bug", ["paxos:HalfIsEnough", "two-phase-commit:EagerCommit", "raft-election:ForgetfulVoter"])
 def test_known_bugs_are_found(bug):
     model = find_model(bug)
